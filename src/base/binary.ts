@@ -2,8 +2,9 @@
 // that may exceed 32 bits are varints, checked to be safe (PROTOCOL R8).
 
 import { assert } from "./assert.js";
+import { pooledCopy } from "./byte-pool.js";
 import { copyRange, emptyView, viewOf } from "./byte-ranges.js";
-import { emptyBytes, fromUtf8, type InternedTexts, utf8 } from "./bytes.js";
+import { emptyBytes, type InternedTexts, utf8, utf8In } from "./bytes.js";
 
 /** Malformed bytes: torn, hostile or of another version. */
 export class DecodeError extends Error {
@@ -218,10 +219,19 @@ export class Writer {
 
   /** The written bytes. The writer must not be used afterwards. */
   finish(): Uint8Array {
+    return this.#finish(false);
+  }
+
+  /** Like {@link finish}, for bytes that are not stored for long; see byte-pool.ts. */
+  finishPooled(): Uint8Array {
+    return this.#finish(true);
+  }
+
+  #finish(isPooled: boolean): Uint8Array {
     const bytes = this.#bytes;
     this.#bytes = emptyBytes;
     if (!this.#isScratch) return bytes.subarray(this.#start, this.#length);
-    const written = bytes.slice(0, this.#length);
+    const written = isPooled ? pooledCopy(bytes, 0, this.#length) : bytes.slice(0, this.#length);
     release(bytes);
     return written;
   }
@@ -255,11 +265,12 @@ function release(bytes: Uint8Array): void {
 /** Reads the output of a {@link Writer}. Every method throws {@link DecodeError} past the end. */
 export class Reader {
   readonly #bytes: Uint8Array;
-  #at = 0;
+  #at: number;
   #version = 1;
 
-  constructor(bytes: Uint8Array) {
+  constructor(bytes: Uint8Array, start = 0) {
     this.#bytes = bytes;
+    this.#at = start;
   }
 
   /** The version that the bytes were written for. */
@@ -358,7 +369,8 @@ export class Reader {
   }
 
   string(): string {
-    return fromUtf8(this.bytes());
+    const start = this.#take(this.varint());
+    return utf8In(this.#bytes, start, this.#at);
   }
 
   /** Text that mostly repeats. */

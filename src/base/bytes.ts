@@ -5,9 +5,8 @@ const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
 export const emptyBytes: Uint8Array = new Uint8Array(0);
 
-/** Up to these lengths, a loop is faster than the platform's encoder and decoder. */
+/** Up to this length, a loop is faster than the platform's encoder and decoder. */
 const shortMax = 48;
-const shortTextMax = 12;
 
 export function utf8(text: string): Uint8Array {
   const { length } = text;
@@ -36,13 +35,15 @@ export function utf8Length(text: string): number {
 
 /** Decodes UTF-8. Malformed sequences become U+FFFD. */
 export function fromUtf8(bytes: Uint8Array): string {
-  if (bytes.length > shortTextMax) return decoder.decode(bytes);
-  let text = "";
-  for (const byte of bytes) {
-    if (byte >= 0x80) return decoder.decode(bytes);
-    text += String.fromCharCode(byte);
-  }
-  return text;
+  return utf8In(bytes, 0, bytes.length);
+}
+
+/** Decodes `bytes[start, end)` like {@link fromUtf8}. */
+export function utf8In(bytes: Uint8Array, start: number, end: number): string {
+  let isShortAscii = end - start <= shortMax;
+  for (let i = start; i < end && isShortAscii; i++) isShortAscii = (bytes[i] as number) < 0x80;
+  if (isShortAscii) return byteTextIn(bytes, start, end);
+  return decoder.decode(end - start === bytes.length ? bytes : bytes.subarray(start, end));
 }
 
 /**
@@ -93,8 +94,22 @@ export function concatBytes(parts: readonly Uint8Array[]): Uint8Array {
 
 /** Text with one character for each byte, as the key of a Map. */
 export function byteText(bytes: Uint8Array): string {
+  return byteTextIn(bytes, 0, bytes.length);
+}
+
+/** Reused argument lists by length: appending characters would create a string for each. */
+const charCodes: number[][] = [];
+
+/** {@link byteText} of `bytes[start, end)`. */
+export function byteTextIn(bytes: Uint8Array, start: number, end: number): string {
   let text = "";
-  for (const byte of bytes) text += String.fromCharCode(byte);
+  for (let at = start; at < end; at += shortMax) {
+    const length = Math.min(shortMax, end - at);
+    charCodes[length] ??= Array.from({ length }, () => 0);
+    const codes = charCodes[length];
+    for (let i = 0; i < length; i++) codes[i] = bytes[at + i] as number;
+    text += String.fromCharCode.apply(null, codes);
+  }
   return text;
 }
 

@@ -225,8 +225,8 @@ export function list<T>(shape: Shape<T>): Shape<readonly T[]> {
     write: (writer, values) => writer.list(values, shape.write),
     read: (reader) => reader.list(shape.read),
     wrong(values) {
-      for (const [at, value] of values.entries()) {
-        const wrong = shape.wrong?.(value);
+      for (let at = 0; at < values.length; at++) {
+        const wrong = shape.wrong?.(values[at] as T);
         if (wrong !== undefined) return `[${at}] ${wrong}`;
       }
       return undefined;
@@ -245,36 +245,98 @@ export function since<T>(version: number, shape: Shape<T>, before: T): Shape<T> 
   };
 }
 
+type FieldValues = Record<string, unknown>;
+
+/** One field of a struct. */
+export type FieldRow = Pick<Shape<unknown>, "write" | "read"> & {
+  readonly name: string;
+  readonly wrong: Shape<unknown>["wrong"] | undefined;
+};
+
+/** One field of a {@link sparse} struct. `isBit` = it is a boolean, which needs only its bit. */
+export type SparseRow = FieldRow & {
+  readonly usual: unknown;
+  readonly bit: number;
+  readonly isBit: boolean;
+};
+
+/** The loops over the fields of a struct. */
+export type FieldCodec = {
+  write(writer: Writer, values: FieldValues): void;
+  read(reader: Reader): FieldValues;
+  readInto(reader: Reader, values: FieldValues): FieldValues;
+  wrong(values: FieldValues): string | undefined;
+};
+
+/** The loops over the fields of a sparse struct. `bits` marks those with unusual values. */
+export type SparseCodec = Pick<FieldCodec, "wrong"> & {
+  bitsOf(values: FieldValues): number;
+  write(writer: Writer, values: FieldValues, bits: number): void;
+  readInto(reader: Reader, values: FieldValues, bits: number): FieldValues;
+};
+
+/** Provides faster codecs with the same behaviour; see shape-compiler.ts. */
+export type ShapeCompiler = {
+  struct(rows: readonly FieldRow[]): FieldCodec | undefined;
+  sparse(rows: readonly SparseRow[]): SparseCodec | undefined;
+};
+
+let compiler: ShapeCompiler | undefined;
+/** Most shapes are rarely used, and compiling all of them would delay startup. */
+export const usesBeforeCompiling = 64;
+
+/** Only nodes call this: clients may run where code generation is forbidden. */
+export function useShapeCompiler(given: ShapeCompiler): void {
+  compiler = given;
+}
+
+/** Returns a getter for the codec, which switches to the compiled one once it is used often. */
+function tiered<Codec>(
+  loops: Codec,
+  compile: (by: ShapeCompiler) => Codec | undefined,
+): () => Codec {
+  let codec = loops;
+  let left = usesBeforeCompiling;
+  return () => {
+    if (left > 0 && compiler !== undefined && --left === 0) codec = compile(compiler) ?? loops;
+    return codec;
+  };
+}
+
+function wrongField(rows: readonly FieldRow[], values: FieldValues): string | undefined {
+  for (const { name, wrong: check } of rows) {
+    const wrong = check?.(values[name]);
+    if (wrong !== undefined) return `${name} ${wrong}`;
+  }
+  return undefined;
+}
+
 /** Several fields in order. */
 export function struct<const F extends Fields>(
   fields: F,
 ): Struct<StructOf<F>> & { readonly fields: F } {
-  // Prepared once: encoding spends most of its time in this loop.
   const rows = Object.entries(fields).map(([name, shape]) => {
     const { write, read, wrong } = shape as Shape<unknown>;
     return { name, write, read, wrong };
   });
-  const readInto = (reader: Reader, value: object): StructOf<F> => {
-    const values = value as Record<string, unknown>;
-    for (const row of rows) values[row.name] = row.read(reader);
-    return value as StructOf<F>;
-  };
-  return {
-    fields,
-    readInto,
-    write(writer, value) {
-      const values = value as Record<string, unknown>;
+  const loops: FieldCodec = {
+    write(writer, values) {
       for (const row of rows) row.write(writer, values[row.name]);
     },
-    read: (reader) => readInto(reader, {}),
-    wrong(value) {
-      const values = value as Record<string, unknown>;
-      for (const { name, wrong: check } of rows) {
-        const wrong = check?.(values[name]);
-        if (wrong !== undefined) return `${name} ${wrong}`;
-      }
-      return undefined;
+    read: (reader) => loops.readInto(reader, {}),
+    readInto(reader, values) {
+      for (const row of rows) values[row.name] = row.read(reader);
+      return values;
     },
+    wrong: (values) => wrongField(rows, values),
+  };
+  const codec = tiered(loops, (by) => by.struct(rows));
+  return {
+    fields,
+    write: (writer, value) => codec().write(writer, value),
+    read: (reader) => codec().read(reader) as StructOf<F>,
+    readInto: (reader, value) => codec().readInto(reader, value as FieldValues) as StructOf<F>,
+    wrong: (value) => codec().wrong(value),
   };
 }
 
@@ -342,26 +404,21 @@ export function sparse<const F extends RareFields>(fields: F): Sparse<StructOf<F
   const usual = Object.freeze(
     Object.fromEntries(rows.map((row) => [row.name, row.usual])),
   ) as Values;
-  const bitsOf = (value: Values): number => {
-    const values = value as Record<string, unknown>;
-    let bits = 0;
-    for (const row of rows) if (!isSame(values[row.name], row.usual)) bits |= row.bit;
-    return bits;
-  };
-  const read = (reader: Reader): Values => {
+  const codec = tiered(sparseLoops(rows), (by) => by.sparse(rows));
+  const bitsOf = (value: Values): number => codec().bitsOf(value);
+  const readInto = (reader: Reader, value: object): Values => {
     const bits = reader.u8();
-    if (bits === 0) return usual;
-    if ((bits & ~validBits) !== 0) throw new DecodeError(`flags ${bits}`);
-    const values = { ...usual } as Record<string, unknown>;
-    for (const row of rows) {
-      if ((bits & row.bit) !== 0) values[row.name] = row.isBit || row.read(reader);
-    }
-    return values as Values;
+    if ((bits & ~validBits) !== 0) throw new DecodeError(`invalid field flags ${bits}`);
+    return codec().readInto(reader, value as FieldValues, bits) as Values;
   };
   return {
     usual,
-    read,
-    readInto: (reader, value) => Object.assign(value, read(reader)),
+    read(reader) {
+      if (reader.next !== 0) return readInto(reader, {});
+      reader.u8();
+      return usual;
+    },
+    readInto,
     isUsual: (value) => bitsOf(value) === 0,
     of(value) {
       const values = { ...usual } as Record<string, unknown>;
@@ -376,22 +433,33 @@ export function sparse<const F extends RareFields>(fields: F): Sparse<StructOf<F
       return Math.max(...needed);
     },
     write(writer, value) {
-      const values = value as Record<string, unknown>;
       const bits = bitsOf(value);
       writer.u8(bits);
-      if (bits === 0) return;
+      if (bits !== 0) codec().write(writer, value, bits);
+    },
+    wrong: (value) => codec().wrong(value),
+  };
+}
+
+function sparseLoops(rows: readonly SparseRow[]): SparseCodec {
+  return {
+    bitsOf(values) {
+      let bits = 0;
+      for (const row of rows) if (!isSame(values[row.name], row.usual)) bits |= row.bit;
+      return bits;
+    },
+    write(writer, values, bits) {
       for (const row of rows) {
         if ((bits & row.bit) !== 0 && !row.isBit) row.write(writer, values[row.name]);
       }
     },
-    wrong(value) {
-      const values = value as Record<string, unknown>;
-      for (const { name, wrong: check } of rows) {
-        const wrong = check?.(values[name]);
-        if (wrong !== undefined) return `${name} ${wrong}`;
+    readInto(reader, values, bits) {
+      for (const row of rows) {
+        values[row.name] = (bits & row.bit) === 0 ? row.usual : row.isBit || row.read(reader);
       }
-      return undefined;
+      return values;
     },
+    wrong: (values) => wrongField(rows, values),
   };
 }
 
@@ -509,6 +577,8 @@ function checked<T>(shape: Shape<T> & { wrong(value: T): string | undefined }): 
 export type Message<T> = {
   /** @param room about how many bytes it will have, if they are many */
   encode(value: T, room?: number): Uint8Array;
+  /** Like `encode`, for bytes that are not stored for long; see byte-pool.ts. */
+  encodePooled(value: T, room?: number): Uint8Array;
   /** @throws {DecodeError} when the bytes are malformed */
   decode(bytes: Uint8Array): T;
 };
@@ -522,13 +592,15 @@ export function message<T>(
   format?: { readonly what: string; readonly format: number },
   version = 1,
 ): Message<T> {
+  const written = (value: T, room = 256): Writer => {
+    const writer = new Writer(room).at(version);
+    if (format !== undefined) writer.u8(format.format);
+    shape.write(writer, value);
+    return writer;
+  };
   return {
-    encode(value, room = 256) {
-      const writer = new Writer(room).at(version);
-      if (format !== undefined) writer.u8(format.format);
-      shape.write(writer, value);
-      return writer.finish();
-    },
+    encode: (value, room) => written(value, room).finish(),
+    encodePooled: (value, room) => written(value, room).finishPooled(),
     decode(bytes) {
       const reader = new Reader(bytes).at(version);
       if (format !== undefined && reader.u8() !== format.format) {

@@ -220,12 +220,14 @@ function applyGroup(state: ShardState, record: GroupRecord, context: ApplyContex
   if (dedupe !== undefined) state.dedupe.record(dedupe, sequence, insync, result?.slice());
   const { asked } = state;
   for (const change of changes) {
-    const one = { namespace, dedupe: undefined, ...change };
-    if (one.kind === "set") {
+    const { kind, key } = change;
+    if (kind === "set") {
       state.asked = asked;
-      applySet(state, one, context);
-    } else if (one.kind === "touch") applyTouch(state, one, context);
-    else applyDelete(state, one, context, undefined);
+      putItem(state, used, change, context);
+    } else if (kind === "touch") {
+      const { expiresAt } = change;
+      applyTouch(state, { kind, namespace, key, expiresAt, dedupe: undefined }, context);
+    } else applyDelete(state, { kind, namespace, key }, context, undefined);
   }
   for (const { key, item } of written) state.put(used, key, item, sequence, context.now);
   for (const { kind, key } of pages) if (kind === "remove") state.freePage(used, key);
@@ -233,10 +235,18 @@ function applyGroup(state: ShardState, record: GroupRecord, context: ApplyContex
 
 function applySet(state: ShardState, record: SetRecord, context: ApplyContext): void {
   remember(state, record.dedupe, context.sequence, record.insync);
-  const namespace = running(state, record.namespace, record.kind);
+  putItem(state, running(state, record.namespace, record.kind), record, context);
+}
+
+function putItem(
+  state: ShardState,
+  namespace: Namespace,
+  record: Omit<SetRecord, "namespace" | "dedupe">,
+  context: ApplyContext,
+): void {
   // A load that is running comes too late now.
   // ⚑ set-ends-load
-  if (state.leases.size > 0) state.leases.end(hashOf(record.namespace, record.key));
+  if (state.leases.size > 0) state.leases.end(hashOf(namespace.id, record.key));
   state.put(namespace, record.key, record, context.sequence, context.now);
 }
 

@@ -1,5 +1,6 @@
 // Applies the page edits in an atomic operation's record to compute the new pages (PROTOCOL §18).
 
+import { copyBytes, pooledBytes } from "../base/byte-pool.js";
 import type { PageChange, PageEdit } from "../model/data-record.js";
 import { rareFields } from "../model/data-record.js";
 import type { Sequence } from "../model/ids.js";
@@ -9,8 +10,9 @@ import type { NewItem } from "./node-memory.js";
 import type { ShardState } from "./shard-state.js";
 
 /** A page has nothing that its item does not have, so its stamp is its version. */
-export function pageItem(value: Uint8Array, sequence: Sequence) {
-  return { ...rareFields.usual, value, stamp: sequence };
+export function pageItem(value: Uint8Array, stamp: Sequence): NewItem["item"] {
+  const { expiresAt, tags, graceMs, sourceVersion, insync, pages } = rareFields.usual;
+  return { value, stamp, expiresAt, tags, graceMs, sourceVersion, insync, pages };
 }
 
 /** The pages that the record writes or edits, with their new contents. */
@@ -20,6 +22,7 @@ export function pagesWritten(
   changes: readonly PageChange[],
   sequence: Sequence,
 ): NewItem[] {
+  reusePageBuffers();
   const written: NewItem[] = [];
   for (const change of changes) {
     const { key } = change;
@@ -28,8 +31,10 @@ export function pagesWritten(
     const page = state.find(namespace, key);
     // This copy is still being filled, and gets the page as it is after this record.
     if (page === none) continue;
-    const item = pageItem(edited(viewOf(state, page), change.edits), sequence);
-    written.push({ key, item, present: page });
+    const stored = viewOf(state, page);
+    let value = stored;
+    for (const edit of change.edits) value = edited(value, edit, value !== stored);
+    written.push({ key, item: pageItem(value, sequence), present: page });
   }
   return written;
 }
@@ -41,24 +46,33 @@ export function viewOf({ items }: ShardState, page: Handle): Uint8Array {
   return source.subarray(start, start + length);
 }
 
+/** Memory for edited pages. Allocating a buffer for each costs more than the rest of a command. */
+const pageBuffers = new ArrayBuffer(256 * 1024);
+let pageBuffersUsed = 0;
+
+/** Invalidates all results of {@link edited}. Call it before a step is evaluated or applied. */
+export function reusePageBuffers(): void {
+  pageBuffersUsed = 0;
+}
+
+function pageBuffer(length: number): Uint8Array {
+  if (pageBuffersUsed + length > pageBuffers.byteLength) return pooledBytes(length);
+  pageBuffersUsed += length;
+  return new Uint8Array(pageBuffers, pageBuffersUsed - length, length);
+}
+
 /**
- * A page after these edits, one after the other.
+ * A page after an edit, valid until {@link reusePageBuffers}.
  * @param isOwn whether the given bytes may be overwritten
  */
-export function edited(page: Uint8Array, edits: readonly PageEdit[], isOwn = false): Uint8Array {
-  let present = page;
-  let isFree = isOwn;
-  for (const { at, removed, added } of edits) {
-    if (removed === added.length) {
-      if (!isFree) present = present.slice();
-    } else {
-      const next = new Uint8Array(present.length - removed + added.length);
-      next.set(present.subarray(0, at));
-      next.set(present.subarray(at + removed), at + added.length);
-      present = next;
-    }
-    present.set(added, at);
-    isFree = true;
-  }
-  return present;
+export function edited(page: Uint8Array, edit: PageEdit, isOwn: boolean): Uint8Array {
+  const { at, removed, added } = edit;
+  const growth = added.length - removed;
+  const next = growth === 0 && isOwn ? page : pageBuffer(page.length + growth);
+  if (growth !== 0) {
+    copyBytes(next, 0, page, 0, at);
+    copyBytes(next, at + added.length, page, at + removed);
+  } else if (next !== page) next.set(page);
+  copyBytes(next, at, added);
+  return next;
 }

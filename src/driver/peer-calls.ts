@@ -135,7 +135,7 @@ export class PeerCalls {
     this.#pending.set(id, { to, method, deadline, end, belated });
     const writer = new Writer(question.payload.length + 24);
     writer.varint(id).u8(methods.indexOf(method)).varint(Math.ceil(remaining));
-    const payload = writer.raw(question.payload).finish();
+    const payload = writer.raw(question.payload).finishPooled();
     if (this.#transport.send(question.to, "bulk", { kind: "call", payload })) return;
     this.#pending.delete(id);
     done({ kind: "unsent" });
@@ -151,7 +151,7 @@ export class PeerCalls {
     if (server === undefined) return;
     const reply = (answer: Uint8Array): void => {
       const writer = new Writer(answer.length + 12).varint(id).raw(answer);
-      this.#transport.send(from, "bulk", { kind: "answer", payload: writer.finish() });
+      this.#transport.send(from, "bulk", { kind: "answer", payload: writer.finishPooled() });
     };
     server({ from, payload: reader.raw(reader.remaining), remaining, reply });
   }

@@ -10,6 +10,7 @@ import {
   list,
   optional,
   type Shape,
+  sentAs,
   signed,
   since,
   struct,
@@ -36,6 +37,21 @@ import type { ReadMode, WriteConcern } from "./namespace-config.js";
 
 /** How long an item lives: milliseconds, without end, or the namespace's default. */
 export type TtlChoice = number | "none" | "default";
+
+/**
+ * The call of a step: bytes, or an object from a listener of this process, which is encoded only
+ * if the request is sent to another node. Its `length` estimates the encoded size.
+ */
+export type StepPayload = Uint8Array | { readonly length: number; encode(): Uint8Array };
+
+export function payloadBytes(payload: StepPayload): Uint8Array {
+  return payload instanceof Uint8Array ? payload : payload.encode();
+}
+
+const stepPayload = sentAs<StepPayload, Uint8Array>(bytes, {
+  to: payloadBytes,
+  from: (sent) => sent,
+});
 
 const ttl: Shape<TtlChoice> = {
   write(writer, choice) {
@@ -222,7 +238,7 @@ export const dataRequest = union({
   step: struct({
     ...item,
     /** For the program, which every node has. `key` only names the slot. */
-    call: bytes,
+    call: stepPayload,
     /** Whether it may only read. Then copies may answer, as for a `get`. */
     isRead: flag,
     ...asWritten,

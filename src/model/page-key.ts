@@ -6,6 +6,8 @@
 //
 // Everything before the number is the same for all pages of an item, and no other item ever has it.
 
+import { copyBytes } from "../base/byte-pool.js";
+import { byteTextIn } from "../base/bytes.js";
 import type { Sequence, Slot } from "./ids.js";
 import { tagOf } from "./slot.js";
 
@@ -42,7 +44,7 @@ export function pagesId(slot: Slot, last: Sequence, at: number): Uint8Array {
 
 export function pageKey(id: Uint8Array, page: number): Uint8Array {
   const key = new Uint8Array(keyBytes);
-  key.set(id);
+  copyBytes(key, 0, id);
   key[idBytes] = page >>> 24;
   key[idBytes + 1] = page >>> 16;
   key[idBytes + 2] = page >>> 8;
@@ -62,9 +64,11 @@ export function isPageKey(key: Uint8Array): boolean {
 
 /** The id in a page's key, as text with one character for each byte. */
 export function pagesIdIn(key: Uint8Array): string {
-  return String.fromCharCode(...key.subarray(0, idBytes));
+  return byteTextIn(key, 0, idBytes);
 }
 
 export function pageNumberIn(key: Uint8Array): number {
-  return key.subarray(idBytes).reduce((number, byte) => number * 256 + byte, 0);
+  let number = 0;
+  for (let at = idBytes; at < key.length; at++) number = number * 256 + (key[at] ?? 0);
+  return number;
 }

@@ -1,13 +1,13 @@
 // The interface of a program that runs as an atomic operation (a step): it reads and writes the
 // items of one slot on the shard's primary (PROTOCOL §16). The node's composition root supplies it.
 
-import type { TtlChoice } from "./data-request.js";
+import type { StepPayload, TtlChoice } from "./data-request.js";
 import type { Sequence, ShardTime } from "./ids.js";
 import type { NamespaceConfig } from "./namespace-config.js";
 
-/** An item as a step sees it, with the changes that the step has made. */
+/** An item as a step sees it, including changes that the step makes after getting it. */
 export type StepItem = {
-  /** The step's own copy. */
+  /** Valid until the step ends. Do not modify it. */
   readonly value: Uint8Array;
   /** The sequence of the record that wrote it; 0 = this step did. */
   readonly version: Sequence;
@@ -86,6 +86,7 @@ export type PlainItems = {
 
 /** The same with the pages of large values, for steps that may wait. */
 export type StepItems = PlainItems & {
+  readonly namespace: { readonly config: Pick<NamespaceConfig, "maxItemBytes"> };
   /** Whether all nodes know pages. */
   readonly hasPages: boolean;
   /** The pages of the present item; undefined = it has none. */
@@ -111,4 +112,4 @@ export type StepItems = PlainItems & {
  * Runs a call in a step and returns its result. If it throws a CacheError, the step has had no
  * effect. It must end soon, since its shard's node does nothing else meanwhile.
  */
-export type StepProgram = (call: Uint8Array, items: StepItems) => Uint8Array;
+export type StepProgram = (call: StepPayload, items: StepItems) => Uint8Array;

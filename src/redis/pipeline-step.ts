@@ -4,7 +4,7 @@
 import { emptyBytes } from "../base/bytes.js";
 import { limits } from "../model/limits.js";
 import type { Reply } from "../resp/reply.js";
-import { ReplyWriter, type RespVersion } from "../resp/reply-writer.js";
+import { encodeReplies, type RespVersion } from "../resp/reply-writer.js";
 import { type ItemCommand, keysOf } from "./commands/command.js";
 import { itemCommand } from "./commands/item-commands.js";
 import { type Args, textOf, upper } from "./types/args.js";
@@ -44,8 +44,6 @@ export function runPipeline(
   commands: readonly Args[],
   run: (words: Args) => Reply,
 ): Reply[] {
-  const writer = new ReplyWriter(limits.respReplyBytesMax);
-  writer.version = version;
   const replies: Reply[] = [];
   // A record has only the last change of a key, and waits for copies as that one demands. So a
   // delete must stay the last, and an overwrite must not pass for the first write.
@@ -54,15 +52,14 @@ export function runPipeline(
   const awaited = new Set<string>();
   let bytes = 0;
   for (const words of commands) {
-    const command = itemCommand(textOf(words[0] ?? emptyBytes).toLowerCase());
+    const command = itemCommand(words[0]);
     const keys = command === undefined ? [] : keysOf(command, words);
     const isWrite = command?.writes === true;
     const replaces = isWrite && !expiries.has(command.name);
     const names = keys.map(textOf);
     if (names.some((name) => awaited.has(name) || (replaces && closed.has(name)))) break;
     const before = isWrite ? keys.map((key) => items.kind(key)) : [];
-    writer.reply(run(words));
-    const reply = writer.take();
+    const reply = encodeReplies([run(words)], version)[0] ?? emptyBytes;
     bytes += reply.length + lengthBytes;
     // A read has changed nothing, so it can run again.
     if (bytes > replyBytesMax && !isWrite && replies.length > 0) break;

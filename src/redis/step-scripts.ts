@@ -43,12 +43,10 @@ export type ScriptHost = {
   readonly refusal: Refusal;
   /** Runs a command on items. */
   readonly run: (words: Args) => Reply;
-  /** What lasts when the step begins again; see {@link ScriptFailure}. */
-  readonly scripts: {
-    readonly budget: () => ScriptBudget;
-    /** The errors of the scripts that have failed, by their position in the step. */
-    readonly failures: Map<number, Reply>;
-  };
+  /** The limits of its scripts, which survive a restart; see {@link ScriptFailure}. */
+  readonly budget: ScriptBudget;
+  /** The errors of the scripts that have failed, by their position in the step. */
+  readonly failures: Map<number, Reply>;
 };
 
 type ScriptWork = {
@@ -89,10 +87,9 @@ const scriptFailuresMax = 4;
  * @throws {ScriptFailure} when it fails for another one
  */
 export function runScriptAt(step: ScriptHost, work: ScriptWork, at: number): Reply {
-  const { failures } = step.scripts;
+  const { failures, budget } = step;
   const failed = failures.get(at);
   if (failed !== undefined) return failed;
-  const budget = step.scripts.budget();
   const calls = new ScriptCalls(step, work, at);
   try {
     budget.beginScript();
@@ -133,18 +130,21 @@ class ScriptCalls {
   }
 
   call(words: Args): Reply {
-    const [step, work] = [this.#step, this.#work];
-    const name = textOf(words[0] ?? emptyBytes).toLowerCase();
+    const step = this.#step;
+    const work = this.#work;
     this.isUnsupported = false;
-    const own = ownReply(name, words, step, this.#at);
-    if (own !== undefined) return own;
-    const command = itemCommand(name);
-    if (command === undefined) return this.#unsupported(step.refusal(name));
+    const command = itemCommand(words[0]);
+    if (command === undefined) {
+      const other = textOf(words[0] ?? emptyBytes).toLowerCase();
+      return ownReply(other, words, step, this.#at) ?? this.#unsupported(step.refusal(other));
+    }
+    const { name } = command;
     this.#isRead ??= work.isRead || headOf(work.source).isRead;
     if (this.#isRead && command.writes === true) {
       return errorReply("ERR Write commands are not allowed from read-only scripts.");
     }
-    if (malformed(command, words) === wrongArity(name)) {
+    const wrong = malformed(command, words);
+    if (wrong !== undefined && wrong === wrongArity(name)) {
       return errorReply("ERR Wrong number of args calling Redis command from script");
     }
     const keys = keysOf(command, words);

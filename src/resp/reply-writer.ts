@@ -1,10 +1,11 @@
 // Encodes RESP2 and RESP3 replies. Hot path: bench:resp.
 
+import { copyBytes } from "../base/byte-pool.js";
 import { copyRange, emptyView, viewOf } from "../base/byte-ranges.js";
 import { utf8 } from "../base/bytes.js";
 import { CacheError } from "../model/cache-error.js";
 import { limits } from "../model/limits.js";
-import type { Reply } from "./reply.js";
+import { ok, type Reply } from "./reply.js";
 
 /** The version of the protocol that a client speaks. */
 export type RespVersion = 2 | 3;
@@ -20,10 +21,6 @@ const lineEnd = cr | (lf << 8);
 /** The most bytes around a string. */
 const bulkEnvelopeBytes = 16;
 const noBytes = new Uint8Array(0);
-/** "$0\r\n" to "$1023\r\n", and the same for numbers: most replies begin with one of them. */
-const preparedCount = 1024;
-const bulkHeads = Array.from({ length: preparedCount }, (_, length) => utf8(`$${length}\r\n`));
-const integers = Array.from({ length: preparedCount }, (_, value) => utf8(`:${value}\r\n`));
 /** "+OK\r" as a word. */
 const okWord = 0x0d4b4f2b;
 const nulls = { 2: utf8("$-1\r\n"), 3: utf8("_\r\n") } as const;
@@ -80,50 +77,46 @@ export class ReplyWriter {
   }
 
   integer(value: number | bigint): void {
-    const line = typeof value === "number" ? integers[value] : undefined;
-    if (line === undefined) this.#line(0x3a, String(value));
-    else this.#raw(line);
+    if (typeof value === "number" && value === (value & 0x3fff_ffff)) this.#head(0x3a, value);
+    else this.#line(0x3a, String(value));
   }
 
   /** A string, which is `source[start, start + length)`. */
   bulk(source: Uint8Array, start = 0, length: number = source.length): void {
-    const head = bulkHeads[length];
-    if (head === undefined) this.#line(0x24, String(length));
-    else this.#raw(head);
-    this.#reserve(length + 2);
-    const bytes = this.#bytes;
-    let at = this.#end;
-    if (length > 64) {
-      bytes.set(source.subarray(start, start + length), at);
-      at += length;
-    } else {
-      for (let from = start, end = start + length; from < end; from++)
-        bytes[at++] = source[from] ?? 0;
-    }
-    bytes[at++] = cr;
-    bytes[at++] = lf;
-    this.#end = at;
+    this.#head(0x24, length, length);
+    copyBytes(this.#bytes, this.#end, source, start, start + length);
+    this.#endLine(this.#end + length);
   }
 
   /** The same for a string in a view. */
   bulkFrom(source: DataView, start: number, length: number): void {
-    this.#reserve(length + bulkEnvelopeBytes);
-    const view = this.#view;
-    let digits = 1;
-    for (let power = 10; power <= length; power *= 10) digits++;
-    const at = this.#end + 1 + digits;
-    view.setUint8(this.#end, 0x24);
-    for (let rest = length, place = at - 1; place > this.#end; place--, rest = (rest / 10) | 0) {
-      view.setUint8(place, 0x30 + (rest % 10));
+    this.#head(0x24, length, length);
+    copyRange(this.#view, this.#end, source, start, length);
+    this.#endLine(this.#end + length);
+  }
+
+  /** Writes a line with a non-negative number, and reserves room for a line of `bodyBytes`. */
+  #head(sign: number, value: number, bodyBytes = 0): void {
+    this.#reserve(bodyBytes + bulkEnvelopeBytes);
+    const bytes = this.#bytes;
+    const start = this.#end;
+    let last = start + 1;
+    for (let power = 10; power <= value; power *= 10) last++;
+    bytes[start] = sign;
+    for (let rest = value, at = last; at > start; at--, rest = (rest / 10) | 0) {
+      bytes[at] = 0x30 + (rest % 10);
     }
-    view.setUint16(at, lineEnd, true);
-    copyRange(view, at + 2, source, start, length);
-    view.setUint16(at + 2 + length, lineEnd, true);
-    this.#end = at + 4 + length;
+    this.#endLine(last + 1);
+  }
+
+  #endLine(at: number): void {
+    this.#view.setUint16(at, lineEnd, true);
+    this.#end = at + 2;
   }
 
   reply(value: Reply): void {
     if (value === null) this.null();
+    else if (value === ok) this.ok();
     else if (typeof value === "number" || typeof value === "bigint") this.integer(value);
     else if (typeof value === "string") this.bulk(utf8(value));
     else if (value instanceof Uint8Array) this.bulk(value);
@@ -143,18 +136,15 @@ export class ReplyWriter {
         this.#line(0x2d, oneLine(value.text));
         return;
       case "map":
-        this.#line(isThird ? 0x25 : 0x2a, String(value.entries.length * (isThird ? 1 : 2)));
-        for (const [key, item] of value.entries) {
-          this.reply(key);
-          this.reply(item);
-        }
+        this.#pairs(isThird, value.entries);
         return;
       case "rows":
         if (isThird) this.reply({ kind: "map", entries: value.entries });
         else this.#list(0x2a, value.entries);
         return;
       case "pairs":
-        this.#list(0x2a, isThird ? value.entries : value.entries.flat());
+        if (isThird) this.#list(0x2a, value.entries);
+        else this.#pairs(false, value.entries);
         return;
       case "set":
         this.#list(isThird ? 0x7e : 0x2a, value.items);
@@ -191,18 +181,25 @@ export class ReplyWriter {
   }
 
   #list(sign: number, items: readonly Reply[]): void {
-    this.#line(sign, String(items.length));
+    this.#head(sign, items.length);
     for (const item of items) this.reply(item);
+  }
+
+  /** Writes a map, or a flat list of keys and values. */
+  #pairs(isMap: boolean, entries: readonly (readonly [Reply, Reply])[]): void {
+    this.#head(isMap ? 0x25 : 0x2a, entries.length * (isMap ? 1 : 2));
+    for (const entry of entries) {
+      this.reply(entry[0]);
+      this.reply(entry[1]);
+    }
   }
 
   #line(sign: number, text: string): void {
     const bytes = utf8(text);
     this.#reserve(bytes.length + 3);
-    this.#bytes[this.#end++] = sign;
-    this.#bytes.set(bytes, this.#end);
-    this.#end += bytes.length;
-    this.#bytes[this.#end++] = cr;
-    this.#bytes[this.#end++] = lf;
+    this.#bytes[this.#end] = sign;
+    copyBytes(this.#bytes, this.#end + 1, bytes);
+    this.#endLine(this.#end + 1 + bytes.length);
   }
 
   #raw(bytes: Uint8Array): void {
@@ -237,16 +234,23 @@ export class ReplyWriter {
  * @throws {CacheError} INVALID_ARGUMENT when they are too long together
  */
 export function encodeReplies(replies: readonly Reply[], version: RespVersion): Uint8Array[] {
-  const writer = new ReplyWriter(limits.respReplyBytesMax);
+  const writer = idleWriter ?? new ReplyWriter(limits.respReplyBytesMax);
+  idleWriter = undefined;
   writer.version = version;
+  const encoded: Uint8Array[] = [];
   let bytes = 0;
-  return replies.map((reply) => {
+  for (const reply of replies) {
     writer.reply(reply);
     bytes += writer.length;
     if (bytes > limits.respReplyBytesMax) throw tooLong(limits.respReplyBytesMax);
-    return writer.take();
-  });
+    encoded.push(writer.take());
+  }
+  if (bytes < pieceBytes) idleWriter = writer;
+  return encoded;
 }
+
+/** Reused for the rest of its buffer, unless it has failed or holds a large one. */
+let idleWriter: ReplyWriter | undefined;
 
 /** Ends every error that a smaller read would avoid. Nodes of all versions match on this text. */
 export const askForLess = "ask for less at once";

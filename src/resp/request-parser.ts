@@ -2,6 +2,7 @@
 // client may announce any length, but space is allocated only for bytes that have arrived.
 // Hot path: bench:resp.
 
+import { pooledCopy } from "../base/byte-pool.js";
 import { emptyView, viewOf } from "../base/byte-ranges.js";
 import { limits } from "../model/limits.js";
 
@@ -137,7 +138,7 @@ export class RequestParser {
   own(): void {
     if (!this.#isBorrowed) return;
     this.#isBorrowed = false;
-    const unread = new Uint8Array(this.#buffer.subarray(this.#at, this.#end));
+    const unread = pooledCopy(this.#buffer, this.#at, this.#end);
     this.#end = 0;
     this.#from = 0;
     this.push(unread);
@@ -146,7 +147,8 @@ export class RequestParser {
   /** Takes what has arrived. Read all requests before the next call. */
   push(bytes: Uint8Array): void {
     // A slice of a Buffer would be a view, and keep everything that came with it.
-    const chunk = new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
+    const isPlain = bytes.constructor === Uint8Array;
+    const chunk = isPlain ? bytes : new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
     const left = this.#end - this.#from;
     if (left === 0) {
       this.#buffer = chunk;

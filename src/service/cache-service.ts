@@ -104,10 +104,10 @@ export class CacheService {
       this.execute(forward.request, options, (executed) => {
         // The forwarder has given up.
         if (node.clock.now() >= deadline) this.#unheard(forward.request, executed);
-        if (executed.ok) call.reply(answer.encode(executed));
+        if (executed.ok) call.reply(answer.encodePooled(executed));
         else {
           const shard = this.#recordOf(forward.request);
-          call.reply(answer.encode({ shard, ...executed }));
+          call.reply(answer.encodePooled({ shard, ...executed }));
         }
       });
     });
@@ -348,7 +348,7 @@ export class CacheService {
     const waitMs = waitMsOf(request);
     const deadline = earlier(options.deadline, after(now, forwardMs + waitMs));
     const { method, question, answer } = forwardFormatOf(this.#node.state.clusterVersion);
-    const payload = question.encode({
+    const payload = question.encodePooled({
       epoch: shard.epoch,
       request,
       trace: options.trace,

@@ -2,6 +2,8 @@
 // this, so the fault suite tests the stack that ships.
 
 import { Random } from "../base/random.js";
+import { useShapeCompiler } from "../base/shape.js";
+import { shapeCompiler } from "../base/shape-compiler.js";
 import type { NodeDriver } from "../driver/node.js";
 import { AdminService } from "./admin/admin-service.js";
 import { AutoSplit } from "./admin/auto-split.js";
@@ -53,6 +55,7 @@ export function createNodeServices<Worker extends WorkerView>(
   node: NodeDriver,
   { pid, splitAbove }: NodeServicesOptions,
 ) {
+  useShapeCompiler(shapeCompiler);
   const { clock, timers } = node.options.ports;
   const dataNode = dataNodeOf(node);
   const namespaces = () => node.state.namespaces;

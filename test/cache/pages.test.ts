@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from "vitest";
 import { fromUtf8, utf8 } from "../../src/base/bytes.js";
-import type { StepRequest } from "../../src/model/data-request.js";
+import { payloadBytes, type StepRequest } from "../../src/model/data-request.js";
 import { namespaceId, sequence, shardId, shardTime, slot } from "../../src/model/ids.js";
 import { ItemRun } from "../../src/model/item-run.js";
 import { isPageKey } from "../../src/model/page-key.js";
@@ -61,7 +61,8 @@ describe("pages", () => {
   it("cannot make their item larger than one shard may be, where it would be evicted", () => {
     const mib = 1024 * 1024;
     let count = 0;
-    const steps: StepProgram = (key, items) => {
+    const steps: StepProgram = (payload, items) => {
+      const key = payloadBytes(payload);
       const pages = items.pages(key) ?? items.newPages();
       pages.write(count++, new Uint8Array(mib));
       items.set(key, key, { ttl: "none", tags: [], pages });

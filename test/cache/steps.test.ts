@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 import { fromUtf8, utf8 } from "../../src/base/bytes.js";
 import type { DataRecord } from "../../src/model/data-record.js";
-import type { StepRequest } from "../../src/model/data-request.js";
+import { payloadBytes, type StepRequest } from "../../src/model/data-request.js";
 import { namespaceId, sequence, shardTime } from "../../src/model/ids.js";
 import type { Evaluation } from "../../src/model/shard-store.js";
 import type { StepProgram } from "../../src/model/step.js";
@@ -35,7 +35,8 @@ describe("a step", () => {
   });
 
   it("waits for the copies when it deletes an item, even if it sets the key again", () => {
-    const steps: StepProgram = (key, items) => {
+    const steps: StepProgram = (payload, items) => {
+      const key = payloadBytes(payload);
       items.delete(key);
       items.set(key, utf8("new"), { ttl: "none", tags: [] });
       return key;
@@ -57,7 +58,8 @@ describe("a step", () => {
 
   it("is rejected when its tags would make its record too large for a message", () => {
     const tags = Array.from({ length: 16 }, (_, at) => `${at}`.padEnd(256, "x"));
-    const steps: StepProgram = (call, items) => {
+    const steps: StepProgram = (payload, items) => {
+      const call = payloadBytes(payload);
       for (let at = 0; at < 4000; at++) items.set(utf8(`{k}${at}`), call, { ttl: "none", tags });
       return call;
     };

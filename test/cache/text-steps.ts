@@ -3,6 +3,7 @@
 import { fromUtf8, utf8 } from "../../src/base/bytes.js";
 import { CacheError } from "../../src/model/cache-error.js";
 import { coordinate, isCoordination } from "../../src/model/coordination/coordinate.js";
+import { payloadBytes } from "../../src/model/data-request.js";
 import type { StepProgram } from "../../src/model/step.js";
 import { addNote, dropNotes, notesOf } from "./paged-notes.js";
 
@@ -12,7 +13,8 @@ import { addNote, dropNotes, notesOf } from "./paged-notes.js";
  * is kept in pages under each key, `drop k…` removes the oldest notes, and `notes k…` returns them.
  * `take k` removes an item, and waits until there is one.
  */
-export const textSteps: StepProgram = (call, items) => {
+export const textSteps: StepProgram = (payload, items) => {
+  const call = payloadBytes(payload);
   if (isCoordination(call)) return coordinate(call, items);
   const [action = "", ...words] = fromUtf8(call).split(" ");
   const hasValue = action === "put" || action === "note";

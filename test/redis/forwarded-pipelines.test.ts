@@ -1,5 +1,6 @@
 // Pipelines at the proxy port of a node that does not lead their keys: they take few round trips,
 // and do what their commands do one by one.
+
 import { setTimeout as delay } from "node:timers/promises";
 import type { Redis } from "ioredis";
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from "vitest";
@@ -7,7 +8,8 @@ import { fromUtf8, utf8 } from "../../src/base/bytes.js";
 import { Random } from "../../src/base/random.js";
 import { limits } from "../../src/model/limits.js";
 import { slotOf } from "../../src/model/slot.js";
-import { createStepProgram, decodeResult, encodeCall } from "../../src/redis/steps.js";
+import { createStepProgram } from "../../src/redis/executor.js";
+import { decodeResult, PreparedCall } from "../../src/redis/steps.js";
 import { type CacheClient, connect } from "../../src/sdk/index.js";
 import { LoneShard } from "../cache/lone-shard.js";
 import { eventually } from "../eventually.js";
@@ -199,7 +201,7 @@ describe("a pipeline's step", () => {
   function run(shard: LoneShard, ...lines: readonly string[]) {
     const commands = lines.map((line) => line.split(" ").map(utf8));
     const work = { kind: "pipeline", commands } as const;
-    const call = encodeCall({ version: 2, watched: [], isKept: false, work }, 3);
+    const call = new PreparedCall({ version: 2, watched: [], isKept: false, work }, 3);
     const rest = { isRead: false, writeConcern: undefined, identity: undefined } as const;
     const sent = shard.send({ kind: "step", namespace: "n", key: utf8("{k}"), call, ...rest });
     if (sent.kind !== "apply" || sent.step === undefined) throw new Error("nothing was written");

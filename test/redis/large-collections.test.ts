@@ -1,10 +1,12 @@
 // Collections as they grow from one value into pages: on an old cluster, under other names, and
 // when they are read whole.
+
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { fromUtf8, utf8 } from "../../src/base/bytes.js";
 import { sequence, shardTime } from "../../src/model/ids.js";
 import { isPageKey } from "../../src/model/page-key.js";
-import { createStepProgram, decodeResult, encodeCall } from "../../src/redis/steps.js";
+import { createStepProgram } from "../../src/redis/executor.js";
+import { decodeResult, PreparedCall } from "../../src/redis/steps.js";
 import { LoneShard } from "../cache/lone-shard.js";
 import { type RedisNode, startRedisNode } from "./redis-node.js";
 import { stillWorld } from "./step-world.js";
@@ -14,7 +16,7 @@ const steps = createStepProgram(stillWorld());
 /** Runs one command as a shard's primary does; returns the reply as the client gets it. */
 function run(shard: LoneShard, ...words: readonly string[]): string {
   const work = { kind: "commands", commands: [words.map(utf8)] } as const;
-  const call = encodeCall({ version: 2, watched: [], isKept: false, work }, 3);
+  const call = new PreparedCall({ version: 2, watched: [], isKept: false, work }, 3);
   const rest = { isRead: false, writeConcern: undefined, identity: undefined } as const;
   const evaluation = shard.send({ kind: "step", namespace: "n", key: utf8("{k}"), call, ...rest });
   if (evaluation.kind === "refuse") return evaluation.message;

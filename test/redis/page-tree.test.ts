@@ -24,7 +24,7 @@ class PagesInMemory implements StepPages {
   edit(page: number, at: number, removed: number, added: Uint8Array): void {
     const bytes = this.pages.get(page);
     if (bytes === undefined || at + removed > bytes.length) throw new Error("no such part");
-    this.pages.set(page, edited(bytes.slice(), [{ at, removed, added }]));
+    this.pages.set(page, edited(bytes.slice(), { at, removed, added }, false).slice());
     this.written += added.length + 8;
   }
 

@@ -1,6 +1,7 @@
 // A world for the Redis engine in which no time passes and chance repeats itself.
+
 import { Random } from "../../src/base/random.js";
-import type { StepWorld } from "../../src/redis/steps.js";
+import type { StepWorld } from "../../src/redis/executor.js";
 
 export function stillWorld(): StepWorld {
   const clock = { now: () => 0, wall: () => 0, cpuMs: () => 0 };

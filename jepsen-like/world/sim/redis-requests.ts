@@ -4,7 +4,7 @@ import { fromUtf8, utf8 } from "../../../src/base/bytes.js";
 import { spokenVersions } from "../../../src/model/cluster-version.js";
 import type { StepRequest } from "../../../src/model/data-request.js";
 import { itemCommand } from "../../../src/redis/commands/item-commands.js";
-import { decodeResult, encodeCall } from "../../../src/redis/steps.js";
+import { decodeResult, PreparedCall } from "../../../src/redis/steps.js";
 import { type ParsedReply, parseReply, ServerError } from "../../../src/resp/reply-parser.js";
 
 /**
@@ -20,13 +20,16 @@ export function redisRequest(
 ): StepRequest {
   const commands = lines.map((line) => line.split(" "));
   const isRead = commands.every(([name = ""]) => {
-    return name !== "EVALSHA" && !itemCommand(name.toLowerCase())?.writes;
+    return name !== "EVALSHA" && !itemCommand(utf8(name.toLowerCase()))?.writes;
   });
   const encoded = commands.map((args) => args.map(utf8));
   const work = commands.some(([name]) => name === "EVALSHA")
     ? ({ kind: "mixed", commands: encoded, scripts } as const)
     : ({ kind: "commands", commands: encoded } as const);
-  const call = encodeCall({ version: 2, watched: [], isKept: false, work }, spokenVersions.newest);
+  const call = new PreparedCall(
+    { version: 2, watched: [], isKept: false, work },
+    spokenVersions.newest,
+  );
   const key = utf8(commands[0]?.[1] ?? "");
   const rest = { writeConcern: undefined, identity: undefined, ...more };
   return { kind: "step", namespace, key, call, isRead, ...rest };

@@ -14,7 +14,7 @@ import type { CacheEngine } from "../../../src/model/shard-store.js";
 import type { PeerFacts } from "../../../src/ports/peer-transport.js";
 import type { GroupMember } from "../../../src/raft/membership.js";
 import { decodeSnapshot } from "../../../src/raft/record-codec.js";
-import { createStepProgram } from "../../../src/redis/steps.js";
+import { createStepProgram } from "../../../src/redis/executor.js";
 import type { AdminService } from "../../../src/service/admin/admin-service.js";
 import type { ClusterAdmin } from "../../../src/service/admin/cluster-admin.js";
 import type { Resharding } from "../../../src/service/admin/resharding.js";

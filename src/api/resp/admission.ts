@@ -33,8 +33,10 @@ export function refusalOf(
   command: Command | undefined,
   words: Args,
 ): string | undefined {
-  const name = textOf(words[0] ?? new Uint8Array(0));
-  if (command === undefined) return unknownCommand(name, words.slice(1).map(textOf));
+  if (command === undefined) {
+    const [name = "", ...rest] = words.map(textOf);
+    return unknownCommand(name, rest);
+  }
   const wrong = malformed(command, words);
   if (wrong !== undefined) return wrong;
   if (client.caller === undefined && permissionOf(command, words)?.action !== "none") {

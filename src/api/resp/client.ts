@@ -110,13 +110,13 @@ export type Client = Subscriber & {
 export type ClientCommand = Described & {
   readonly serve: (client: Client, words: Args) => Reply | undefined | Promise<Reply>;
   /** For commands whose client is told what they do: the messages, which `serve` sends. */
-  readonly tells?: (client: Client, words: Args) => readonly Reply[];
+  readonly tells?: ((client: Client, words: Args) => readonly Reply[]) | undefined;
   /** Whether it works while a client of the second version of the protocol is subscribed. */
-  readonly isForSubscribers?: boolean;
+  readonly isForSubscribers?: boolean | undefined;
   /** Whether later requests may begin while only its reply is missing. */
-  readonly isOvertaken?: boolean;
+  readonly isOvertaken?: boolean | undefined;
   /** Whether it takes effect at once, even inside a transaction. */
-  readonly isImmediate?: boolean;
+  readonly isImmediate?: boolean | undefined;
 };
 
 export type Command = ItemCommand | ClientCommand;
@@ -133,13 +133,28 @@ export function clientCommands(
   rows: Readonly<Record<string, readonly [arity: number, summary: string, row: Row]>>,
 ): ClientCommand[] {
   return Object.entries(rows).map(([name, [arity, summary, row]]) => {
-    const described = { name, arity, group, summary, ...row };
-    const { parts, serve } = row;
-    if (parts === undefined) return described;
-    const help = helpOf(name, parts);
+    const { keys, writes, parts, precheck, tells, isForSubscribers, isOvertaken, isImmediate } =
+      row;
+    const help = parts && helpOf(name, parts);
+    const serve: ClientCommand["serve"] =
+      help === undefined
+        ? row.serve
+        : (client, words) => (isHelp(words) ? help : row.serve(client, words));
+    // Every command has every field, so that V8 sees one object layout.
     return {
-      ...described,
-      serve: (client, words) => (isHelp(words) ? help : serve(client, words)),
+      name,
+      arity,
+      group: row.group ?? group,
+      summary,
+      keys,
+      writes,
+      parts,
+      precheck,
+      serve,
+      tells,
+      isForSubscribers,
+      isOvertaken,
+      isImmediate,
     };
   });
 }

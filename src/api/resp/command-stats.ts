@@ -86,8 +86,9 @@ export class CommandStats {
     const counts = this.#count(callName(command, words));
     if (reply !== undefined && this.#noteError(reply)) counts.failed++;
     // Waiting for others is not being slow.
-    const us =
-      command.name === "wait" || "waitMs" in command ? 0 : 1000 * (performance.now() - begunAt);
+    const mayBlock =
+      command.name === "wait" || ("waitMs" in command && command.waitMs !== undefined);
+    const us = mayBlock ? 0 : 1000 * (performance.now() - begunAt);
     counts.us += us;
     if (this.slowUs < 0 || us < this.slowUs || command.name === "exec") return;
     const { address, name } = client;
@@ -140,7 +141,8 @@ function errorTextOf(reply: Reply): string | undefined {
 }
 
 /** With its subcommand. Unknown ones never run, so there are only so many names. */
-export function callName({ name, parts }: Described, [, second]: Args): string {
+export function callName({ name, parts }: Described, words: Args): string {
+  const second = words[1];
   return parts === undefined || second === undefined
     ? name
     : `${name}|${textOf(second).toLowerCase()}`;

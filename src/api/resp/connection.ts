@@ -1,12 +1,14 @@
 // One Redis client connection: parses requests, runs them in order and writes the replies in order.
 // Replies produced in one event loop iteration are sent together. Hot path: bench:resp.
 
+import { utf8 } from "../../base/bytes.js";
 import type { Action, NamespaceView } from "../../model/access.js";
 import { CacheError } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
 import type { ReadMode } from "../../model/namespace-config.js";
 import type { Logger } from "../../ports/logger.js";
 import type { ItemCommand } from "../../redis/commands/command.js";
+import type { CommandIndex } from "../../redis/commands/command-index.js";
 import type { Args } from "../../redis/types/args.js";
 import { type ErrorReply, errorReply, ok, type Reply } from "../../resp/reply.js";
 import type { ReplyWriter, RespVersion } from "../../resp/reply-writer.js";
@@ -27,7 +29,6 @@ import {
 } from "./client.js";
 import type { ClientMemory, Holder } from "./client-memory.js";
 import { isVisible } from "./client-visibility.js";
-import type { CommandIndex } from "./command-index.js";
 import { type Call, callName } from "./command-stats.js";
 import { errorOf } from "./data.js";
 import type { RespFastPath } from "./fast-path.js";
@@ -72,8 +73,7 @@ const pieceBytes = 256 * 1024;
 const owedBytesMax = 8 * 1024 * 1024;
 /** Replies that may be due before a command that others may overtake holds them up, too. */
 const overtakenMax = 256;
-/** Requests between two looks at the clock. */
-const requestsPerLook = 8;
+const queued: Reply = { kind: "encoded", bytes: utf8("+QUEUED\r\n") };
 
 export class Connection implements Client, Holder {
   readonly id: number;
@@ -349,7 +349,7 @@ export class Connection implements Client, Holder {
   /** Returns false when there may be more that has to wait. */
   #runAll(): boolean {
     const { writer, share } = this.#options;
-    for (let begun = 1; this.#mayGoOn(); begun++) {
+    while (this.#mayGoOn()) {
       if (!this.#isHeld && this.#answerQuickly()) {
         if (this.#parser.isEmpty && this.#late.length === 0) return true;
         if (writer.length > pieceBytes) this.#send();
@@ -362,7 +362,7 @@ export class Connection implements Client, Holder {
       this.#isSkipped = this.wantsReplies === "not the next";
       if (this.#isSkipped) this.wantsReplies = "yes";
       if (writer.length > pieceBytes) this.#send();
-      if (begun % requestsPerLook === 0 && share.isSpent) this.#rest();
+      if (!this.#parser.isEmpty && share.isSpent) this.#rest();
     }
     return false;
   }
@@ -469,9 +469,10 @@ export class Connection implements Client, Holder {
     if (rejection !== undefined) return rejection;
     // The words are views of what has arrived, which must not be kept whole for them.
     const kept = transaction.failed ? [] : words.map((word) => word.slice());
-    transaction.queued.push({ command, words: kept, ...transaction.selected });
+    const { database, namespace } = transaction.selected;
+    transaction.queued.push({ command, words: kept, database, namespace });
     this.#kept = keptBytes(this, this.#queuedBytes);
-    return { kind: "status", text: "QUEUED" };
+    return queued;
   }
 
   #refuse(command: Command | undefined, refusal: string): void {
@@ -503,6 +504,7 @@ export class Connection implements Client, Holder {
     this.#options.writer.version = this.version;
     this.#kept = keptBytes(this, this.#queuedBytes);
     if (!(reply instanceof Promise)) {
+      this.#tellOwn();
       if (reply !== undefined) this.#answer(reply);
       return true;
     }
@@ -527,7 +529,7 @@ export class Connection implements Client, Holder {
       answer: (reply) => this.#answer(reply),
       complete: (due, reply) => this.#complete(due, reply),
       await: (reply, done, due) => this.#await(reply, done, due),
-      tellOwn: (keys, due) => this.#tellOwn(keys, due),
+      tellOwn: (due) => this.#tellOwn(due),
       // The oldest one always has room, since all later replies wait for it.
       hasRoomFor: (due) =>
         !this.#isFull && (this.#due.isFirst(due) || this.#due.bytes <= owedBytesMax),
@@ -571,22 +573,24 @@ export class Connection implements Client, Holder {
 
   /** Answers a request when its promise is settled. */
   #await(reply: Promise<Reply>, done: () => void, due: Due = this.#open()): void {
-    reply
-      .catch((error: unknown) => failureReply(error, this.lastCommand, this.#options.logger))
-      .then((value) => {
+    const finish = (value: Reply): void => {
+      try {
         done();
-        this.#tellOwn(undefined, due);
+        this.#tellOwn(due);
         this.#complete(due, value);
-      })
-      .catch(() => this.#socket.destroy());
+      } catch {
+        this.#socket.destroy();
+      }
+    };
+    reply.then(finish, (error) =>
+      finish(failureReply(error, this.lastCommand, this.#options.logger)),
+    );
   }
 
   /** Tells a client that keeps values what it has changed itself, ahead of the reply. */
-  #tellOwn(keys: readonly Uint8Array[] | undefined, due?: Due): void {
-    const { tracker, namespace } = this;
-    if (tracker === undefined || tracker.isNoLoop) return;
-    if (keys !== undefined) tracker.changed.push({ namespace, keys });
-    if (tracker.changed.length === 0) return;
+  #tellOwn(due?: Due): void {
+    const { tracker } = this;
+    if (tracker === undefined || tracker.isNoLoop || tracker.changed.length === 0) return;
     this.#answering = due;
     this.services.tracking.tellOwn(tracker);
     this.#answering = undefined;

@@ -14,6 +14,7 @@ import {
   type DataRequest,
   type ReplyFence,
   type RequestIdentity,
+  type StepRequest,
   waitMsOf,
 } from "../../model/data-request.js";
 import type { NodeId, Sequence, ShardId, Slot } from "../../model/ids.js";
@@ -25,8 +26,15 @@ import { slotOf } from "../../model/slot.js";
 import type { Clock } from "../../ports/clock.js";
 import { type Described, demand, type ItemCommand, keysOf } from "../../redis/commands/command.js";
 import { itemCommand } from "../../redis/commands/item-commands.js";
+import { announcesCommands } from "../../redis/key-events.js";
 import type { ScriptMessage } from "../../redis/step-scripts.js";
-import { decodeResult, encodeCall, type StepCall, type Watched } from "../../redis/steps.js";
+import {
+  decodeResult,
+  PreparedCall,
+  type StepCall,
+  type StepResult,
+  type Watched,
+} from "../../redis/steps.js";
 import { type Args, crossSlot, integerOf, textOf, withPrefix } from "../../redis/types/args.js";
 import { type ErrorReply, errorReply, type Reply } from "../../resp/reply.js";
 import type { RespVersion } from "../../resp/reply-writer.js";
@@ -37,6 +45,7 @@ import type { ReadYourWrites } from "../../service/read-your-writes.js";
 import type { Caller } from "../../service/request-context.js";
 import type { Databases } from "./databases.js";
 import { readLong } from "./long-reads.js";
+import { allOf, andThen, type MaybeAsync } from "./maybe-async.js";
 import type { Published } from "./peers.js";
 import type { Notifications } from "./push/notifications.js";
 import { knowsOwnChanges, type Tracker, type Tracking } from "./push/tracking.js";
@@ -72,7 +81,7 @@ export type DataOptions = {
   readonly publish: (message: Published) => void;
   readonly notifications: Pick<Notifications, "announce">;
   readonly cache: Pick<CacheService, "execute">;
-  readonly databases: Pick<Databases, "begin" | "isUnused" | "configOf" | "announcesCommands">;
+  readonly databases: Pick<Databases, "begin" | "isUnused" | "configOf">;
   readonly slots: OneSlots;
   readonly imports: ImportGate;
   readonly clock: Clock;
@@ -119,6 +128,16 @@ export type StepAnswer =
   | { readonly isAborted: boolean; readonly replies: readonly Reply[] }
   | (ErrorReply & Partial<Rejection>);
 
+/** A step in flight. The client may select another database or stop tracking meanwhile. */
+type SentStep = Pick<DataClient, "namespace" | "tracker"> & {
+  readonly client: DataClient;
+  readonly how: StepHow;
+  /** Whether the result lists the keys, for a client with a cache of its own. */
+  readonly isKept: boolean;
+  readonly answered: ReturnType<Tracking["sends"]> | undefined;
+};
+
+const noWatches: readonly Watched[] = [];
 const versionNeeded = 2;
 /** The cluster version from which on collections may be so large that they are read in parts. */
 const partsSince = 3;
@@ -165,32 +184,32 @@ export class Data {
   }
 
   /** Runs one command, wherever its keys are. */
-  async run(
-    client: DataClient,
-    command: ItemCommand,
-    words: Args,
-    turn?: StepTurn,
-  ): Promise<Reply> {
-    const shares = sharesOf(command, words, this.options.slots.slotsOf(client.namespace));
+  run(client: DataClient, command: ItemCommand, words: Args, turn?: StepTurn): MaybeAsync<Reply> {
+    const keys = keysOf(command, words);
     const isRead = command.writes !== true;
     // Only primaries know who waits.
     const isForCopies = isRead && client.readMode !== "linearizable" && turn === undefined;
-    const how = { isRead, keeps: isRead && this.keepsNext(client), isForCopies, turn };
-    if (shares.length > 1) {
-      if (client.kind === "cluster" || command.spread === undefined) return errorReply(crossSlot);
-      return this.#spread(client, command, words, { how, shares });
+    const keeps = isRead && this.keepsNext(client);
+    const send: SendStep = (key, work) =>
+      this.step(client, key, { work, isRead, keeps, isForCopies, turn });
+    if (keys.length > 1) {
+      const shares = sharesOf(command, words, this.options.slots.slotsOf(client.namespace));
+      if (shares.length > 1) {
+        if (client.kind === "cluster" || command.spread === undefined) return errorReply(crossSlot);
+        this.checkArguments(client.namespace, command, words);
+        return spread(command, words, shares, send);
+      }
     }
-    const key = shares[0]?.key ?? emptyBytes;
+    const key = keys[0] ?? emptyBytes;
     const isInParts = command.isLong === true && !this.#isRelayed(client);
     if (isInParts && this.options.clusterVersion() >= partsSince) {
-      return readLong(words, (work) => this.step(client, key, { work, ...how }));
+      return readLong(words, (work) => send(key, work));
     }
-    const answer = await this.step(client, key, { work: commandsOf([words]), ...how });
-    return "kind" in answer ? answer : (answer.replies[0] ?? null);
+    return andThen(send(key, commandsOf([words])), onlyReply);
   }
 
   /** Runs a step on the slot of a key. */
-  step(client: DataClient, key: Uint8Array, how: StepHow): Promise<StepAnswer> {
+  step(client: DataClient, key: Uint8Array, how: StepHow): MaybeAsync<StepAnswer> {
     if (this.#isRelayed(client)) return this.#relay(client, key, how);
     const isLate =
       client.isImporter && this.options.imports.phaseOf(client.namespace) !== "following";
@@ -242,65 +261,59 @@ export class Data {
     return denied ?? { isAborted: answer.isAborted, replies };
   }
 
-  async #stepHere(
-    client: DataClient,
-    key: Uint8Array,
-    { work, isRead, watched = [], keeps = false, isForCopies = false, turn, defer }: StepHow,
-  ): Promise<StepAnswer> {
-    const { version, namespace, tracker } = client;
-    const tag = this.options.slots.homeOf(namespace)?.tag;
+  #stepHere(client: DataClient, key: Uint8Array, how: StepHow): MaybeAsync<StepAnswer> {
+    const { namespace, tracker } = client;
+    const { work, isRead, keeps = false } = how;
     // A script without keys may run anywhere.
-    const isAnywhere = key.length === 0 && tag === undefined;
-    const moved = isAnywhere ? undefined : this.redirection(client, key, isForCopies);
+    const isAnywhere = key.length === 0 && this.options.slots.homeOf(namespace) === undefined;
+    const moved = isAnywhere ? undefined : this.redirection(client, key, how.isForCopies);
     if (moved !== undefined) return moved;
     const present = this.options.clusterVersion();
     if (present < versionNeeded) {
       return errorOf(needsVersion("this command", { needed: versionNeeded, present }));
     }
-    const knowsOwn = !isRead && tracker !== undefined && knowsOwnChanges(tracker);
-    const isKept = keeps || knowsOwn;
-    const terms = this.#termsOf(namespace, isRead);
-    const call = encodeCall({ version, watched, isKept, work, ...terms }, present);
-    const readMode = isForCopies ? client.readMode : "linearizable";
-    const { waitMs = 0, waitedMs = 0, identity, caller } = turn ?? {};
-    // A read may be repeated without it, and need not be remembered.
-    const own = isRead ? undefined : identity;
-    // A copy that a failover loses would bring back the value from before it.
-    const writeConcern = client.isImporter ? ("insync" as const) : undefined;
-    const rest = { isRead, writeConcern, identity: own, readMode, waitMs, waitedMs };
-    const tooLong = tooLongForStep(call.length);
+    const isKept = keeps || (!isRead && tracker !== undefined && knowsOwnChanges(tracker));
+    const request = this.#requestOf(client, key, how, isKept);
+    const tooLong = tooLongForStep(request.call.length);
     if (tooLong !== undefined) return tooLong;
     const { tracking } = this.options;
     const answered =
       tracker && isKept ? tracking.sends(tracker, namespace, keeps ? readBy(work) : []) : undefined;
-    const request = { kind: "step", namespace, key, call, ...rest } as const;
-    const hear = (reply: DataReply): void => {
-      if (reply.kind === "step") client.received?.(reply.result.length);
-    };
-    const answer = await this.ask(request, client.past, hear, caller);
-    if (answer instanceof CacheError || answer.kind !== "step") {
-      answered?.();
-      if (answer instanceof CacheError) return errorOf(answer);
-      return errorReply("ERR unexpected response from the shard");
-    }
-    const { isAborted, replies, isChanged, seen, elsewhere, messages, events } = decodeResult(
-      answer.result,
-    );
+    const sent = { client, namespace, tracker, how, isKept, answered };
+    return andThen(this.ask(request, client.past, how.turn?.caller), (answer) => {
+      if (answer instanceof CacheError || answer.kind !== "step") {
+        answered?.();
+        if (answer instanceof CacheError) return errorOf(answer);
+        return errorReply("ERR unexpected response from the shard");
+      }
+      client.received?.(answer.result.length);
+      const result = decodeResult(answer.result);
+      const mayPush = tracker !== undefined || result.messages.length + result.events.length > 0;
+      if (!mayPush) return this.#conclude(sent, answer.fence, result);
+      // Push messages must follow the reply, which needs its place in the client's queue first.
+      return Promise.resolve().then(() => this.#conclude(sent, answer.fence, result));
+    });
+  }
+
+  /** Passes on the invalidations, events and messages of a step, and returns its replies. */
+  #conclude(sent: SentStep, fence: ReplyFence, result: StepResult): MaybeAsync<StepAnswer> {
+    const { client, namespace, tracker, how, isKept, answered } = sent;
+    const { work, isRead, watched = noWatches, keeps = false, defer } = how;
+    const { isAborted, replies, isChanged, seen, elsewhere, messages, events } = result;
     if (elsewhere !== undefined && work.kind === "script") {
       answered?.();
       // It has named no keys, so its first command told where it belongs.
       const again = { ...work, home: elsewhere };
       return this.step(client, elsewhere, { work: again, isRead, watched, keeps });
     }
-    const { shard, sequence } = answer.fence;
-    // Whatever the client is told now follows this reply, which has its place already.
+    const { shard, sequence } = fence;
     answered?.({ record: { shard, sequence: sequence as Sequence }, isChanged, seen });
     if (tracker && !tracker.isNoLoop && isChanged) {
       // Only the step knows the keys that a script or an option names.
       const changed = seen.filter((one) => one.version === 0).map((one) => one.key);
       tracker.changed.push({ namespace, keys: isKept ? changed : writtenBy(work) });
     }
-    if (isChanged) client.written?.noteFence(namespace, answer.fence);
+    if (isChanged) client.written?.noteFence(namespace, fence);
     for (const event of events) this.options.notifications.announce(namespace, event);
     const denied = this.#publish(client, messages, isRead, defer);
     return denied ?? { isAborted, replies: replies.map((bytes) => ({ kind: "encoded", bytes })) };
@@ -314,46 +327,60 @@ export class Data {
     defer: StepHow["defer"],
   ): ErrorReply | undefined {
     const { namespace } = client;
-    const { publish } = this.options;
     // Readers may run read-only scripts, but publishing is a write.
     const denied = isRead && messages.length > 0 ? client.denial?.("write", namespace) : undefined;
     if (denied !== undefined) return denied;
     for (const { at, ...one } of messages) {
-      const send = (): void => void publish({ ...one, namespace, isSharded: false });
+      const send = (): void => void this.options.publish({ ...one, namespace, isSharded: false });
       if (defer === undefined) send();
       else defer(at, send);
     }
     return undefined;
   }
 
-  /** What the settings of a namespace mean for its steps. */
-  #termsOf(
-    namespace: string,
-    isRead: boolean,
-  ): Pick<StepCall, "tag" | "longMs" | "elementsMax" | "isAnnounced"> {
-    const { slots, databases, leaseMs } = this.options;
+  #requestOf(client: DataClient, key: Uint8Array, how: StepHow, isKept: boolean): StepRequest {
+    const { slots, databases, leaseMs, clusterVersion } = this.options;
+    const { version, namespace } = client;
+    const { work, isRead, watched = noWatches, turn } = how;
     const tag = slots.homeOf(namespace)?.tag;
     // Job queues move a thousand jobs in one script, and are stuck for good if it is refused. So
     // their databases get all the time that a node can stand still without losing its lease.
     const longMs = tag === undefined ? 0 : Math.min(longScriptMsMax, Math.floor(leaseMs() / 2));
-    const elementsMax = databases.configOf(namespace).maxStepElements;
-    const isAnnounced = !isRead && databases.announcesCommands(namespace);
-    return { tag, longMs, elementsMax, isAnnounced };
+    const { maxStepElements: elementsMax, keyspaceEvents } = databases.configOf(namespace);
+    const isAnnounced = !isRead && announcesCommands(keyspaceEvents);
+    const call = { version, watched, isKept, work, tag, elementsMax, isAnnounced, longMs };
+    return {
+      kind: "step",
+      namespace,
+      key,
+      call: new PreparedCall(call, clusterVersion()),
+      isRead,
+      // An imported value that a failover loses would bring back the value from before it.
+      writeConcern: client.isImporter ? "insync" : undefined,
+      // A read can be retried without one.
+      identity: isRead ? undefined : turn?.identity,
+      readMode: how.isForCopies === true ? client.readMode : "linearizable",
+      waitMs: turn?.waitMs ?? 0,
+      waitedMs: turn?.waitedMs ?? 0,
+    };
   }
 
   /** Sends a request to the shard that it belongs to. */
   ask(
     request: DataRequest,
     past?: ReadYourWrites,
-    hear: (reply: DataReply) => void = () => undefined,
     caller?: Caller,
-  ): Promise<DataReply | CacheError> {
+  ): MaybeAsync<DataReply | CacheError> {
+    let answer: DataReply | CacheError | undefined;
+    let resolveLater: ((late: DataReply | CacheError) => void) | undefined;
+    const respond = (executed: Executed): void => {
+      answer = executed.ok ? executed.reply : executed.error;
+      resolveLater?.(answer);
+    };
+    this.execute(request, past, respond, caller);
+    if (answer !== undefined) return answer;
     return new Promise((resolve) => {
-      const respond = (executed: Executed): void => {
-        if (executed.ok) hear(executed.reply);
-        resolve(executed.ok ? executed.reply : executed.error);
-      };
-      this.execute(request, past, respond, caller);
+      resolveLater = resolve;
     });
   }
 
@@ -403,40 +430,65 @@ export class Data {
       return;
     }
     const { maxItemBytes } = databases.configOf(namespace);
-    const keys = new Set(keysOf(command, words));
+    let keys: Set<Uint8Array> | undefined;
+    const isValue = (word: Uint8Array): boolean => {
+      keys ??= new Set(keysOf(command, words));
+      return !keys.has(word);
+    };
     const long = words.find(
       (word) =>
-        !keys.has(word) &&
         (word.length > limits.valueBytesMax ||
-          (maxItemBytes > 0 && plainFootprint(word.length) > maxItemBytes)),
+          (maxItemBytes > 0 && plainFootprint(word.length) > maxItemBytes)) &&
+        isValue(word),
     );
     if (long === undefined) return;
     const most = maxItemBytes > 0 ? `max_item_bytes, ${maxItemBytes}` : limits.valueBytesMax;
     const text = `an item with an argument of ${long.length} bytes exceeds ${most} bytes`;
     throw new CacheError("ITEM_TOO_LARGE", text);
   }
+}
 
-  /** Runs a command on keys of several slots: each slot is a step of its own. */
-  async #spread(
-    client: DataClient,
-    command: ItemCommand,
-    words: Args,
-    { how, shares }: { readonly how: Omit<StepHow, "work">; readonly shares: readonly Share[] },
-  ): Promise<Reply> {
-    this.checkArguments(client.namespace, command, words);
-    const ask = async (share: Share): Promise<readonly Reply[]> => {
-      const work = commandsOf(commandsOfShare(command, words, share));
-      const answer = await this.step(client, share.key, { work, ...how });
-      return "kind" in answer ? [answer] : answer.replies;
-    };
-    const replies: (readonly Reply[])[] = [];
-    for (let from = 0; from < shares.length; from += slotsAtOnce) {
-      // Others have their turn in between.
-      if (from > 0) await nextTurn();
-      replies.push(...(await Promise.all(shares.slice(from, from + slotsAtOnce).map(ask))));
-    }
+type SendStep = (key: Uint8Array, work: StepCall["work"]) => MaybeAsync<StepAnswer>;
+
+/** Runs a command on keys of several slots: each slot is a step of its own. */
+function spread(
+  command: ItemCommand,
+  words: Args,
+  shares: readonly Share[],
+  send: SendStep,
+): MaybeAsync<Reply> {
+  const answers = forSlots(shares, (share) =>
+    send(share.key, commandsOf(commandsOfShare(command, words, share))),
+  );
+  return andThen(answers, (all) => {
+    const replies = all.map((answer) => ("kind" in answer ? [answer] : answer.replies));
     return joinShares(command, shares, replies);
+  });
+}
+
+/** Runs steps on different slots concurrently. With many, other clients are served in between. */
+export function forSlots<S, T>(
+  slots: readonly S[],
+  run: (slot: S) => MaybeAsync<T>,
+): MaybeAsync<T[]> {
+  return slots.length <= slotsAtOnce ? allOf(slots.map(run)) : forManySlots(slots, run);
+}
+
+async function forManySlots<S, T>(
+  slots: readonly S[],
+  run: (slot: S) => MaybeAsync<T>,
+): Promise<T[]> {
+  const results: T[] = [];
+  for (let from = 0; from < slots.length; from += slotsAtOnce) {
+    if (from > 0) await nextTurn();
+    results.push(...(await allOf(slots.slice(from, from + slotsAtOnce).map(run))));
   }
+  return results;
+}
+
+/** The reply of a step that has one command or script. */
+export function onlyReply(answer: StepAnswer): Reply {
+  return "kind" in answer ? answer : (answer.replies[0] ?? null);
 }
 
 /** The rejection of a step of so many bytes; undefined = it may be sent. */
@@ -464,7 +516,7 @@ function keysOfWork(work: StepCall["work"], writes: boolean): readonly Uint8Arra
   return commands.flatMap((words) => {
     const name = textOf(words[0] ?? emptyBytes).toLowerCase();
     if (name.startsWith("evalsha")) return words.slice(3, 3 + integerOf(words[2]));
-    const command = itemCommand(name);
+    const command = itemCommand(words[0]);
     const fits = command !== undefined && (command.writes === true) === writes;
     return fits ? keysOf(command, words) : [];
   });

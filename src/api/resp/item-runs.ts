@@ -11,6 +11,7 @@ import { failureReply } from "./admission.js";
 import { BusySlots } from "./busy-slots.js";
 import type { Client, Command } from "./client.js";
 import { slotsAtOnce } from "./data.js";
+import { andThen, type MaybeAsync } from "./maybe-async.js";
 import { plainReply, plainRequest } from "./plain.js";
 import { knowsOwnChanges } from "./push/tracking.js";
 import type { Due } from "./replies-due.js";
@@ -29,7 +30,7 @@ export type Replies = {
   /** @param due absent = it is the present request */
   readonly await: (reply: Promise<Reply>, done: () => void, due?: Due) => void;
   /** Tells a client that keeps values what it has changed itself. */
-  readonly tellOwn: (keys: readonly Uint8Array[] | undefined, due?: Due) => void;
+  readonly tellOwn: (due?: Due) => void;
   /** Whether a command may begin whose reply may be large. */
   readonly hasRoomFor: (due: Due) => boolean;
   readonly isGone: () => boolean;
@@ -170,40 +171,37 @@ export class ItemRuns {
     due?: Due,
     ended?: () => void,
   ): void {
-    const isWrite = command.writes === true;
     const { servesHere, writesInWait, imports } = this.#client.services.data.options;
     // A request of many slots takes several turns, even if all of them are here, and so does the
     // first one of a database, and one that the old server of an import answers.
     const isRelayed = imports.relays(this.#client.namespace);
     const isLong = slots.length > slotsAtOnce || this.#opensDatabase() || isRelayed;
-    const held = isLong ? [...new Set(slots)] : slots.filter((slot) => !servesHere(slot));
+    const wasHere = slots.every(servesHere);
+    const before = writesInWait();
+    let reply: MaybeAsync<Reply>;
+    try {
+      reply = this.#execute(command, words, isRelayed);
+    } catch (error) {
+      reply = failureReply(error, command.name, this.#replies.logger);
+    }
+    if (!(reply instanceof Promise)) {
+      this.#replies.tellOwn(due);
+      if (due === undefined) this.#replies.answer(reply);
+      else this.#replies.complete(due, reply);
+      ended?.();
+      return;
+    }
+    // A local command has taken effect and waits only for replicas, so later ones may start. That
+    // is not so for a write that waits for eviction, or a read in several parts.
+    const isApplied = wasHere && !isLong && writesInWait() === before && command.isLong !== true;
+    const held = isApplied && slots.every(servesHere) ? [] : slots;
+    const isWrite = command.writes === true;
     for (const slot of held) this.#busy.add(slot, isWrite, 1);
-    let isOver = false;
     const free = (): void => {
-      isOver = true;
       for (const slot of held) this.#busy.add(slot, isWrite, -1);
       ended?.();
     };
-    const before = writesInWait();
-    // A write that waits for room has not taken effect: nothing that follows may overtake it.
-    const holdOthers = (): void => {
-      if (isOver || writesInWait() === before) return;
-      for (const slot of new Set(slots)) {
-        if (held.includes(slot)) continue;
-        held.push(slot);
-        this.#busy.add(slot, isWrite, 1);
-      }
-    };
-    // Only a step tells what a client needs that keeps values.
-    const isKept =
-      this.#client.tracker !== undefined && (!isWrite || knowsOwnChanges(this.#client.tracker));
-    const isAnnounced =
-      isWrite && this.#client.services.databases.announcesCommands(this.#client.namespace);
-    const needsStep = isKept || isAnnounced || isRelayed || this.#client.isImporter;
-    if (needsStep || slots.length !== 1 || !this.#runPlainly(command, words, free, due)) {
-      this.#replies.await(this.#client.services.data.run(this.#client, command, words), free, due);
-    }
-    holdOthers();
+    this.#replies.await(reply, free, due);
   }
 
   /** Whether the next item is the first one of its database, whose namespace is made for it. */
@@ -213,52 +211,30 @@ export class ItemRuns {
     );
   }
 
-  /** Runs a command that needs no step. False = it needs one. */
-  #runPlainly(command: ItemCommand, words: Args, free: () => void, place?: Due): boolean {
-    const { data } = this.#client.services;
-    let request: ReturnType<typeof plainRequest>;
-    try {
-      request = plainRequest(command.name, words, this.#client.namespace, Date.now);
-    } catch (error) {
-      free();
-      const failure = failureReply(error, command.name, this.#replies.logger);
-      if (place === undefined) this.#replies.answer(failure);
-      else this.#replies.complete(place, failure);
-      return true;
+  /** Runs a command as a native request if there is one, and otherwise as a step. */
+  #execute(command: ItemCommand, words: Args, isRelayed: boolean): MaybeAsync<Reply> {
+    const client = this.#client;
+    const { tracker, namespace } = client;
+    const { data, databases } = client.services;
+    const isWrite = command.writes === true;
+    // Only a step reports what client-side caches and keyspace notifications need.
+    const isKept = tracker !== undefined && (!isWrite || knowsOwnChanges(tracker));
+    const needsStep = isKept || isRelayed || client.isImporter;
+    const request = needsStep ? undefined : plainRequest(command.name, words, client);
+    if (request === undefined || (isWrite && databases.announcesCommands(namespace))) {
+      return data.run(client, command, words);
     }
-    if (request === undefined) return false;
-    const readMode = request.kind === "get" ? this.#client.readMode : "linearizable";
-    const moved = data.redirection(
-      this.#client,
-      words[1] ?? emptyBytes,
-      readMode !== "linearizable",
-    );
-    if (moved !== undefined) {
-      free();
-      if (place === undefined) this.#replies.answer(moved);
-      else this.#replies.complete(place, moved);
-      return true;
-    }
-    const changed = command.writes === true ? keysOf(command, words) : undefined;
-    const { namespace } = request;
-    let due = place;
-    let early: Reply | undefined;
-    if (request.kind === "get") request = { ...request, readMode };
-    data.execute(request, this.#client.past, (executed) => {
-      const reply = plainReply(executed);
-      if (reply === undefined) {
-        due ??= this.#replies.open();
-        this.#replies.await(data.run(this.#client, command, words), free, due);
-        return;
-      }
-      free();
-      if (changed !== undefined) this.#client.written.noteResult(namespace, executed);
-      this.#replies.tellOwn(changed, due);
-      if (due === undefined) early = reply;
-      else this.#replies.complete(due, reply);
+    const key = words[1] ?? emptyBytes;
+    const isForCopies = request.kind === "get" && request.readMode !== "linearizable";
+    const moved = data.redirection(client, key, isForCopies);
+    if (moved !== undefined) return moved;
+    return andThen(data.ask(request, client.past), (answer) => {
+      const reply = plainReply(answer);
+      if (reply === undefined) return data.run(client, command, words);
+      if (!isWrite) return reply;
+      if ("fence" in answer) client.written.noteFence(namespace, answer.fence);
+      if (tracker?.isNoLoop === false) tracker.changed.push({ namespace, keys: [key] });
+      return reply;
     });
-    if (early !== undefined) this.#replies.answer(early);
-    else due ??= this.#replies.open();
-    return true;
   }
 }

@@ -3,11 +3,13 @@
 // restarts.
 
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { concatBytes, fromUtf8, utf8 } from "../../base/bytes.js";
+import { bytesEqual, concatBytes, fromUtf8, utf8 } from "../../base/bytes.js";
 import type { StepCall } from "../../redis/steps.js";
 import type { Args } from "../../redis/types/args.js";
 import { type ErrorReply, errorReply, type Reply } from "../../resp/reply.js";
 import { askForLess } from "../../resp/reply-writer.js";
+import { andThen, type MaybeAsync } from "./maybe-async.js";
+import { encodedBytes } from "./spread.js";
 
 /** Elements in one part: a node returns them within a few milliseconds. */
 const partMax = 2000;
@@ -23,44 +25,51 @@ type Part = {
   readonly total: number;
   readonly count: number;
   /** Changes with the collection. */
-  readonly mark: string;
+  readonly mark: Uint8Array;
 };
 
 /** Runs such a command. @param step asks the shard for one part */
-export async function readLong(
+export function readLong(
   words: Args,
-  step: (work: StepCall["work"]) => Promise<{ readonly replies: readonly Reply[] } | ErrorReply>,
-): Promise<Reply> {
+  step: (work: StepCall["work"]) => MaybeAsync<{ readonly replies: readonly Reply[] } | ErrorReply>,
+): MaybeAsync<Reply> {
   let most = partMax;
-  const ask = async (from: number): Promise<Part | Reply> => {
-    const answer = await step({ kind: "part", from, most, command: words });
-    if ("kind" in answer) {
+  const ask = (from: number): MaybeAsync<Part | Reply> =>
+    andThen(step({ kind: "part", from, most, command: words }), (answer) => {
+      if (!("kind" in answer)) return partOf(answer.replies);
       // Large elements need smaller parts.
       if (from < 0 || most === 1 || !answer.text.endsWith(askForLess)) return answer;
       most = Math.ceil(most / 8);
       return ask(from);
-    }
-    const [reply, ...rest] = answer.replies.map(bytesOfReply);
-    const [total = "", count = "", mark = ""] = rest.map(
-      (bytes) => fromUtf8(bytes).split("\r\n")[1],
-    );
-    return { reply: reply ?? new Uint8Array(0), total: Number(total), count: Number(count), mark };
-  };
-  for (let tries = 0; tries < triesMax; tries++) {
-    const first = await ask(0);
-    if (!isPart(first)) return first;
-    if (first.count === first.total) return { kind: "encoded", bytes: first.reply };
-    const joined = await rest(first, ask);
-    if (joined !== undefined) return joined;
-  }
-  const whole = await ask(-1);
-  return isPart(whole) ? { kind: "encoded", bytes: whole.reply } : whole;
+    });
+  const attempt = (tries: number): MaybeAsync<Reply> =>
+    andThen(ask(tries < triesMax ? 0 : -1), (first): MaybeAsync<Reply> => {
+      if (!isPart(first)) return first;
+      if (first.count === first.total) return { kind: "encoded", bytes: first.reply };
+      return rest(first, ask).then((joined) => joined ?? attempt(tries + 1));
+    });
+  return attempt(0);
+}
+
+function partOf(replies: readonly Reply[]): Part {
+  const bytesAt = (at: number): Uint8Array => encodedBytes(replies[at] ?? null);
+  const [total, count] = [numberIn(bytesAt(1)), numberIn(bytesAt(2))];
+  return { reply: bytesAt(0), total, count, mark: bytesAt(3) };
+}
+
+/** The number in an encoded string. */
+function numberIn(bytes: Uint8Array): number {
+  let at = 0;
+  while (at < bytes.length && bytes[at++] !== newline);
+  let value = 0;
+  for (; at < bytes.length - 2; at++) value = 10 * value + (bytes[at] ?? 0) - 0x30;
+  return value;
 }
 
 /** All parts from the first one on; undefined = the collection has changed. */
 async function rest(
   first: Part,
-  ask: (from: number) => Promise<Part | Reply>,
+  ask: (from: number) => MaybeAsync<Part | Reply>,
 ): Promise<Reply | undefined> {
   const parts: Uint8Array[] = [];
   let [items, bytes, from] = [0, 0, 0];
@@ -80,7 +89,7 @@ async function rest(
     await nextTurn();
     const next = await ask(from);
     if (!isPart(next)) return next;
-    if (next.mark !== first.mark || next.count === 0) return undefined;
+    if (!bytesEqual(next.mark, first.mark) || next.count === 0) return undefined;
     part = next;
   }
   const head = utf8(`${String.fromCharCode(first.reply[0] ?? 0)}${items}\r\n`);
@@ -89,9 +98,4 @@ async function rest(
 
 function isPart(answer: Part | Reply): answer is Part {
   return typeof answer === "object" && answer !== null && "mark" in answer;
-}
-
-function bytesOfReply(reply: Reply): Uint8Array {
-  const isEncoded = typeof reply === "object" && reply !== null && "kind" in reply;
-  return isEncoded && reply.kind === "encoded" ? reply.bytes : new Uint8Array(0);
 }

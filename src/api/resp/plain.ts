@@ -3,14 +3,14 @@
 // Hot path: bench:resp.
 
 import { emptyBytes } from "../../base/bytes.js";
-import type { Executed } from "../../driver/shard/shard-call.js";
-import type { DataRequest, SetRequest, TtlChoice } from "../../model/data-request.js";
+import { CacheError } from "../../model/cache-error.js";
+import type { DataReply, DataRequest, SetRequest, TtlChoice } from "../../model/data-request.js";
 import { setOptions } from "../../redis/commands/strings.js";
 import { type Args, bigintOf, wrongType } from "../../redis/types/args.js";
 import { kindOf } from "../../redis/types/collections.js";
 import { boundedTtl } from "../../redis/types/items.js";
 import { errorReply, ok, type Reply } from "../../resp/reply.js";
-import { errorOf } from "./data.js";
+import { type DataClient, errorOf } from "./data.js";
 
 const always = { kind: "none" } as const;
 
@@ -40,13 +40,16 @@ function setRequest(
 function increment(namespace: string, key: Uint8Array, by: bigint): DataRequest | undefined {
   const delta = Number(by);
   if (!Number.isSafeInteger(delta)) return undefined;
-  const rest = {
+  return {
+    kind: "increment",
+    namespace,
+    key,
+    delta,
     initial: 0,
     ttl: "default",
     writeConcern: undefined,
     identity: undefined,
-  } as const;
-  return { kind: "increment", namespace, key, delta, ...rest };
+  };
 }
 
 /**
@@ -56,16 +59,17 @@ function increment(namespace: string, key: Uint8Array, by: bigint): DataRequest 
 export function plainRequest(
   name: string,
   words: Args,
-  namespace: string,
-  wall: () => number,
+  client: Pick<DataClient, "namespace" | "readMode">,
 ): DataRequest | undefined {
-  const [, key = emptyBytes, value = emptyBytes] = words;
+  const { namespace } = client;
+  const key = words[1] ?? emptyBytes;
+  const value = words[2] ?? emptyBytes;
   switch (name) {
     case "get":
-      return { kind: "get", namespace, key, readMode: undefined };
+      return { kind: "get", namespace, key, readMode: client.readMode };
     case "set": {
       if (words.length === 3) return setRequest(namespace, key, value, "default");
-      const { condition, returnsOld, ttl } = setOptions(words, wall());
+      const { condition, returnsOld, ttl } = setOptions(words, Date.now());
       if (returnsOld || ttl === "keep" || (typeof ttl === "number" && ttl <= 0)) return undefined;
       const when = { NX: "if-absent", XX: "if-present" } as const;
       const kind = condition === undefined ? "none" : when[condition];
@@ -89,12 +93,11 @@ export function plainRequest(
 }
 
 /** The reply to a plain request; undefined = only a step can tell. */
-export function plainReply(executed: Executed): Reply | undefined {
-  if (!executed.ok) {
+export function plainReply(reply: DataReply | CacheError): Reply | undefined {
+  if (reply instanceof CacheError) {
     // A large number, or no number at all.
-    return executed.error.code === "NOT_AN_INTEGER" ? undefined : errorOf(executed.error);
+    return reply.code === "NOT_AN_INTEGER" ? undefined : errorOf(reply);
   }
-  const { reply } = executed;
   switch (reply.kind) {
     case "get":
       // A region that is cut off answers with values of any age, where the namespace wants that.

@@ -39,8 +39,10 @@ export function commandsOfShare(command: ItemCommand, words: Args, { indexes }: 
   const { keys, spread } = command;
   const step = keys !== undefined && "step" in keys ? keys.step : 1;
   const name = words[0] ?? emptyBytes;
-  const parts = indexes.map((at) => words.slice(at, at + step));
-  return spread === "list" ? parts.map((part) => [name, ...part]) : [[name, ...parts.flat()]];
+  if (spread === "list") return indexes.map((at) => [name, words[at] ?? emptyBytes]);
+  const all = [name];
+  for (const at of indexes) all.push(...words.slice(at, at + step));
+  return [all];
 }
 
 const minus = 0x2d;
@@ -55,22 +57,24 @@ export function joinShares(
   shares: readonly Share[],
   replies: readonly (readonly Reply[])[],
 ): Reply {
-  const failed = replies.flat().find((one) => isError(one) || encodedBytes(one)[0] === minus);
-  if (failed !== undefined) return failed;
+  for (const ofShare of replies) {
+    for (const one of ofShare) if (isError(one) || encodedBytes(one)[0] === minus) return one;
+  }
   if (spread === "ok") return ok;
   if (spread === "sum") {
     const counts = replies.map(([one = null]) => fromUtf8(encodedBytes(one).subarray(1, -2)));
     return counts.reduce((sum, count) => sum + Number(count), 0);
   }
-  const items = new Map<number, Reply>();
-  for (const [at, { indexes }] of shares.entries()) {
-    for (const [i, index] of indexes.entries()) {
+  // The keys of such a command are all its arguments, so a key's position is that of its reply.
+  const items = new Array<Reply>(shares.reduce((sum, { indexes }) => sum + indexes.length, 0));
+  shares.forEach(({ indexes }, at) => {
+    indexes.forEach((index, i) => {
       // Each is a list of one item, behind its head.
       const bytes = encodedBytes(replies[at]?.[i] ?? null).subarray(listHead);
-      items.set(index, { kind: "encoded", bytes });
-    }
-  }
-  return [...items].sort(([a], [b]) => a - b).map(([, item]) => item);
+      items[index - 1] = { kind: "encoded", bytes };
+    });
+  });
+  return items;
 }
 
 /** The bytes of a reply that a primary has encoded; empty = it is another kind. */

@@ -3,6 +3,7 @@
 
 import { emptyBytes } from "../../base/bytes.js";
 import type { Slot } from "../../model/ids.js";
+import { slotCount } from "../../model/slot.js";
 import { type Args, CommandError } from "../../redis/types/args.js";
 import { errorReply, ok, type Reply } from "../../resp/reply.js";
 import type { OneSlots } from "../../service/one-slots.js";
@@ -15,7 +16,7 @@ import { commandsOfShare, joinShares, sharesOf } from "./spread.js";
 export type Piece = {
   readonly command: Command;
   readonly words: Args;
-  readonly script?: ScriptCall;
+  readonly script?: ScriptCall | undefined;
   /**
    * Consecutive commands on one slot have the same number. Such a unit is always atomic; a step
    * that is too large is divided only between units.
@@ -65,8 +66,8 @@ class Planner {
   readonly #client: Client;
   readonly #slots: OneSlots;
   readonly #stages: Stage[] = [];
-  /** The steps that later commands may join, by namespace and slot. */
-  readonly #open = new Map<string, SlotStep>();
+  /** The steps that later commands may join, by database and slot. */
+  readonly #open = new Map<number, SlotStep>();
   /** Independent commands, which run after the open steps. */
   readonly #deferred: Stage[] = [];
   /** Whether a SCRIPT command will have changed the scripts that this node knows. */
@@ -149,7 +150,8 @@ class Planner {
     place: Pick<SlotStep, "slot" | "key">,
     call: Omit<Piece, "position" | "replies">,
   ): () => Reply {
-    const piece: Piece = { ...call, position: this.#position, replies: [] };
+    const { command, words, script, unit } = call;
+    const piece: Piece = { command, words, script, unit, position: this.#position, replies: [] };
     this.#stepFor(queued, place, []).pieces.push(piece);
     return () => piece.replies[0] ?? null;
   }
@@ -160,7 +162,7 @@ class Planner {
     { slot, key }: Pick<SlotStep, "slot" | "key">,
     started: SlotStep[],
   ): SlotStep {
-    const name = `${namespace} ${slot}`;
+    const name = database * slotCount + slot;
     const open = this.#open.get(name);
     if (open !== undefined) return open;
     const step = { database, namespace, slot, key, pieces: [] };

@@ -1,7 +1,6 @@
 // EXEC: validates the whole transaction, then runs the stages of its plan. A rejected step has no
 // effect, and no later command on its slot runs. Other slots may still commit.
 
-import { setImmediate as nextTurn } from "node:timers/promises";
 import { CacheError } from "../../model/cache-error.js";
 import type { Slot } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
@@ -14,13 +13,14 @@ import { isScript } from "./commands/scripting.js";
 import {
   commandsOf,
   errorOf,
+  forSlots,
   type Rejection,
   type StepAnswer,
   type StepHow,
-  slotsAtOnce,
   tooLongForStep,
 } from "./data.js";
 import type { Database } from "./databases.js";
+import { andThen, inSequence, type MaybeAsync, withCleanup } from "./maybe-async.js";
 import { denialOf } from "./permissions.js";
 import {
   isIndependent,
@@ -58,11 +58,11 @@ const notInRedis = /^CROSSSLOT |has had no effect/;
 const invalidating = new Set(["flushdb", "flushall", "holdfast.invalidate"]);
 
 /** Nothing is awaited before the first step, which so takes effect in the turn of its EXEC. */
-export async function runTransaction(
+export function runTransaction(
   client: Client,
   queued: readonly Queued[],
   watched: readonly WatchedKey[],
-): Promise<Reply> {
+): MaybeAsync<Reply> {
   // Roles may have changed since the commands were queued.
   for (const { namespace, command, words } of queued) {
     const denied = denialOf(client, namespace, command, words);
@@ -73,14 +73,20 @@ export async function runTransaction(
   if (rejection !== undefined) return rejection;
   const { database, namespace } = client;
   const run = new TransactionRun(client, watched);
-  const ended = await run.run(stages).finally(() => {
+  const restore = (): void => {
     run.publishBefore(queued.length);
     select(client, { database, namespace });
-  });
-  if (ended !== undefined) return ended;
-  const last = queued.findLast(({ command }) => command.name === "select");
-  if (last !== undefined) select(client, last);
-  return replies.map((reply) => reply());
+  };
+  return andThen(
+    withCleanup(() => run.run(stages), restore),
+    (ended) => {
+      if (ended !== undefined) return ended;
+      // Every command carries the database that is selected after it.
+      const last = queued[queued.length - 1];
+      if (last !== undefined && last.database !== database) select(client, last);
+      return replies.map((reply) => reply());
+    },
+  );
 }
 
 function select(client: Client, { database, namespace }: Database): void {
@@ -89,7 +95,10 @@ function select(client: Client, { database, namespace }: Database): void {
 }
 
 function stepsOf(stages: readonly Stage[]): SlotStep[] {
-  return stages.flatMap((stage) => ("steps" in stage ? stage.steps : []));
+  const steps: SlotStep[] = [];
+  for (const stage of stages)
+    if ("steps" in stage) for (const step of stage.steps) steps.push(step);
+  return steps;
 }
 
 /** Why the transaction cannot run with its keys in these slots; undefined = it can. */
@@ -100,10 +109,13 @@ function slotRejection(
   watched: readonly WatchedKey[],
 ): ErrorReply | undefined {
   const { data } = client.services;
-  for (const pieces of stepsOf(stages).flatMap((step) => unitsOf(step.pieces))) {
-    const bytes = pieces.flatMap(({ words }) => words).reduce((sum, { length }) => sum + length, 0);
-    const tooLong = tooLongForStep(bytes);
-    if (tooLong !== undefined) return tooLong;
+  for (const step of stepsOf(stages)) {
+    for (const pieces of unitsOf(step.pieces)) {
+      let bytes = 0;
+      for (const { words } of pieces) for (const word of words) bytes += word.length;
+      const tooLong = tooLongForStep(bytes);
+      if (tooLong !== undefined) return tooLong;
+    }
   }
   if (client.kind === "proxy" && watched.length === 0) return undefined;
   const slotsOf = (namespace: string, keys: readonly Uint8Array[]): Set<string> =>
@@ -129,7 +141,7 @@ class TransactionRun {
   /** Whether any of its commands may have written by now. */
   #hasWritten = false;
   /** By namespace and slot; by namespace alone where the slot is unknown. */
-  readonly #rejected = new Map<string, Map<Slot | undefined, ErrorReply>>();
+  #rejected: Map<string, Map<Slot | undefined, ErrorReply>> | undefined;
   /** Of scripts. Steps may run in another order than their commands, so messages are held. */
   #messages: { readonly position: number; readonly publish: () => void }[] = [];
 
@@ -140,39 +152,26 @@ class TransactionRun {
   }
 
   /** Returns the reply of EXEC if the transaction was given up as a whole. */
-  async run(stages: readonly Stage[]): Promise<Reply | undefined> {
-    const steps = stepsOf(stages);
+  run(stages: readonly Stage[]): MaybeAsync<Reply | undefined> {
     const { guarded, isFirst } = this.#guardedStep(stages);
     const first = isFirst ? guarded : undefined;
-    if (first !== undefined) {
-      const ended = await this.#runStep(first, this.#watched);
-      if (ended !== undefined) return ended;
-    } else if (this.#watched.length > 0) {
-      const ended = await this.#checkWatched();
-      if (ended !== undefined) return ended;
-    }
     // The rejection of the only step is that of the whole transaction.
-    const isOneStep = steps.length === 1 && !stages.some(isBarrier);
-    for (const stage of stages) {
+    const isOneStep = stepsOf(stages).length === 1 && !stages.some(isBarrier);
+    const runStage = (at: number): MaybeAsync<Reply | undefined> => {
+      const stage = stages[at] as Stage;
       if ("single" in stage) {
         this.publishBefore(stage.position);
-        stage.replies.push(await this.#runSingle(stage.single));
-        continue;
+        return this.#runSingle(stage.single).then((reply) => void stage.replies.push(reply));
       }
-      const rest = stage.steps.filter((step) => step !== first);
-      for (let from = 0; from < rest.length; from += slotsAtOnce) {
-        // Other clients have their turn in between.
-        if (from > 0) await nextTurn();
-        const ends = await Promise.all(
-          rest
-            .slice(from, from + slotsAtOnce)
-            .map((step) => this.#runStep(step, step === guarded ? this.#watched : [])),
-        );
-        if (ends.includes(watchFailed)) return watchFailed;
-        if (isOneStep && ends[0] !== undefined) return ends[0];
-      }
-    }
-    return undefined;
+      const ends = forSlots(stage.steps, (step) =>
+        step === first ? undefined : this.#runStep(step, step === guarded ? this.#watched : []),
+      );
+      return andThen(ends, (all) => (isOneStep ? all[0] : all.find((end) => end === watchFailed)));
+    };
+    if (this.#watched.length === 0) return inSequence(stages.length, runStage);
+    const checked =
+      first === undefined ? this.#checkWatched() : this.#runStep(first, this.#watched);
+    return andThen(checked, (ended) => ended ?? inSequence(stages.length, runStage));
   }
 
   /** Sends the messages of the scripts before a position in the transaction. */
@@ -215,20 +214,30 @@ class TransactionRun {
   }
 
   /** Runs a step and stores its replies. Returns why none of it has run, if so. */
-  async #runStep(step: SlotStep, watched: readonly WatchedKey[]): Promise<Reply | undefined> {
+  #runStep(step: SlotStep, watched: readonly WatchedKey[]): MaybeAsync<Reply | undefined> {
     const { namespace, pieces } = step;
-    const units = unitsOf(pieces);
-    if (units.length > 1 && this.#mayJoin(namespace, pieces)) {
-      const answer = await this.#send(step, pieces, watched);
+    const isOneUnit = pieces[0]?.unit === pieces[pieces.length - 1]?.unit;
+    if (!this.#mayJoin(namespace, pieces)) return this.#runUnits(step, watched);
+    return andThen(this.#send(step, pieces, watched), (answer) => {
+      if (isOneUnit) return this.#storeUnit(step, pieces, answer);
       const isDivided = "kind" in answer && this.#mayDivide(step, answer);
-      if (!isDivided) return this.#store(step, pieces, answer);
-    }
+      return isDivided ? this.#runUnits(step, watched) : this.#store(step, pieces, answer);
+    });
+  }
+
+  #storeUnit(step: SlotStep, unit: readonly Piece[], answer: StepAnswer): Reply | undefined {
+    const isOwnError = "kind" in answer && this.#isScriptError(unit[0], answer);
+    if (!isOwnError) return this.#store(step, unit, answer);
+    unit[0]?.replies.push(answer);
+    return undefined;
+  }
+
+  /** Runs the units of a step one by one. Returns why the first has not run, if so. */
+  async #runUnits(step: SlotStep, watched: readonly WatchedKey[]): Promise<Reply | undefined> {
     let noneRan: Reply | undefined;
-    for (const [at, part] of units.entries()) {
+    for (const [at, part] of unitsOf(step.pieces).entries()) {
       const answer = await this.#send(step, part, at === 0 ? watched : []);
-      const isOwnError = "kind" in answer && this.#isScriptError(part[0], answer);
-      if (isOwnError) part[0]?.replies.push(answer);
-      const ended = isOwnError ? undefined : this.#store(step, part, answer);
+      const ended = this.#storeUnit(step, part, answer);
       if (at === 0) noneRan = ended;
       if (ended === watchFailed) break;
     }
@@ -269,9 +278,9 @@ class TransactionRun {
     step: SlotStep,
     pieces: readonly Piece[],
     watched: readonly WatchedKey[],
-  ): Promise<StepAnswer> {
+  ): MaybeAsync<StepAnswer> {
     const earlier = this.#rejectionOf(step.namespace, [step.slot]);
-    if (earlier !== undefined) return Promise.resolve(earlier);
+    if (earlier !== undefined) return earlier;
     const isRead = pieces.every(({ command }) => command.writes !== true);
     const defer: StepHow["defer"] = (at, publish) => {
       this.#messages.push({ position: pieces[at]?.position ?? 0, publish });
@@ -311,6 +320,7 @@ class TransactionRun {
 
   /** @param slots empty = unknown */
   #reject(namespace: string, slots: readonly Slot[], error: ErrorReply): void {
+    this.#rejected ??= new Map();
     const rejected = this.#rejected.get(namespace) ?? new Map();
     this.#rejected.set(namespace, rejected);
     for (const slot of slots.length === 0 ? [undefined] : slots) rejected.set(slot, error);
@@ -318,7 +328,7 @@ class TransactionRun {
 
   /** The rejection that keeps commands on these slots from running. @param slots empty = any */
   #rejectionOf(namespace: string, slots: readonly Slot[]): ErrorReply | undefined {
-    const rejected = this.#rejected.get(namespace);
+    const rejected = this.#rejected?.get(namespace);
     if (rejected === undefined) return undefined;
     const among = slots.length === 0 ? [...rejected.keys()] : [undefined, ...slots];
     return rejected.get(among.find((slot) => rejected.has(slot)));
@@ -342,6 +352,8 @@ function unitsOf(pieces: readonly Piece[]): Piece[][] {
 function workOf(pieces: readonly Piece[], home: Uint8Array): StepCall["work"] {
   const only = pieces.length === 1 ? pieces[0]?.script : undefined;
   if (only !== undefined) return { kind: "script", ...only, home };
+  if (pieces.every(({ script }) => script === undefined))
+    return commandsOf(pieces.map(({ words }) => words));
   const sources = new Map<string, Uint8Array>();
   const commands = pieces.map(({ words, script }) => {
     if (script === undefined) return words;
@@ -349,7 +361,6 @@ function workOf(pieces: readonly Piece[], home: Uint8Array): StepCall["work"] {
     const name = script.isRead ? "evalsha_ro" : "evalsha";
     return [bytesOf(name), bytesOf(script.sha), ...words.slice(2)];
   });
-  if (sources.size === 0) return commandsOf(commands);
   return {
     kind: "mixed",
     commands,

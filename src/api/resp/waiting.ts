@@ -91,7 +91,7 @@ export class Waits {
         const turn = { ...this.#turn(), waitMs: left, waitedMs, caller };
         const reply = await new Promise<Reply>((resolve, reject) => {
           giveUp = resolve;
-          data.run(client, command, words, turn).then(resolve, reject);
+          Promise.resolve(data.run(client, command, words, turn)).then(resolve, reject);
         });
         // What was taken in the same moment belongs to the client all the same.
         if (present.reply !== undefined) return isFound(reply) ? reply : present.reply;
@@ -117,7 +117,7 @@ async function withLastIds(
   { command, words }: { readonly command: ItemCommand; readonly words: Args },
 ): Promise<Args | ErrorReply> {
   const indexes = command.name === "xread" ? lastIdsIn(words) : new Map<number, number>();
-  const last = itemCommand("xrevrange");
+  const last = itemCommand(bytesOf("xrevrange"));
   if (indexes.size === 0 || last === undefined) return words;
   const fixed = [...words];
   for (const [key, from] of indexes) {

@@ -3,14 +3,13 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import { utf8 } from "../../base/bytes.js";
-import type { Executed } from "../../driver/shard/shard-call.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { ReplyFence } from "../../model/data-request.js";
 import type { Sequence } from "../../model/ids.js";
 import { noSequence, ordinalOf } from "../../model/sequence.js";
 import { isReplaced, lastRenumbering, type Shard } from "../../model/shard-map.js";
 import { slotCount } from "../../model/slot.js";
-import { encodeCall } from "../../redis/steps.js";
+import { PreparedCall } from "../../redis/steps.js";
 import type { Data } from "./data.js";
 
 /** Milliseconds between two questions while too few copies are in sync. */
@@ -41,10 +40,6 @@ export class WrittenShards {
     this.#earlier ??= new Map();
     const earlier = this.#earlier.get(shard) ?? [];
     if (earlier.length <= epochsMax) this.#earlier.set(shard, [...earlier, before as Sequence]);
-  }
-
-  noteResult(namespace: string, executed: Executed): void {
-    if (executed.ok && "fence" in executed.reply) this.noteFence(namespace, executed.reply.fence);
   }
 
   noteFence(namespace: string, { shard, sequence, mapVersion }: ReplyFence): void {
@@ -97,7 +92,7 @@ export class WrittenShards {
     const seen = [...(this.#earlier?.get(shard.id) ?? []), last];
     if (target === undefined || seen.length > epochsMax + 1) return lost;
     const work = { kind: "copies" } as const;
-    const call = encodeCall(
+    const call = new PreparedCall(
       { version: 2, watched: [], isKept: false, work },
       data.options.clusterVersion(),
     );

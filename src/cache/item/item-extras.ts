@@ -5,6 +5,7 @@
 //   then varints: epoch, stamp back; then the tags; then the kept fields
 
 import { Reader, Writer } from "../../base/binary.js";
+import { pooledCopy } from "../../base/byte-pool.js";
 import type { ValueOf } from "../../base/shape.js";
 import { hasKeptFields, keptFields } from "../../model/data-record.js";
 import type { Sequence } from "../../model/ids.js";
@@ -63,12 +64,12 @@ export function encodeExtras(
   writer.varint(Math.floor(version / half)).varint(back);
   for (const tag of tags) writer.string(tag);
   keptFields.write(writer, item);
-  return writer.finish();
+  return writer.finishPooled();
 }
 
 export function decodeExtras(bytes: Uint8Array, at: number): Extras {
   const count = bytes[at + tagsOffset]!;
-  const reader = new Reader(bytes.subarray(at + (count > 0 ? taggedHeadBytes : survivedOffset)));
+  const reader = new Reader(bytes, at + (count > 0 ? taggedHeadBytes : survivedOffset));
   const epoch = reader.varint();
   const back = reader.varint();
   const tags: string[] = [];
@@ -76,7 +77,7 @@ export function decodeExtras(bytes: Uint8Array, at: number): Extras {
   const kept = keptFields.read(reader);
   if (kept.pages === undefined) return { epoch, back, tags, kept };
   // A step's record names the pages, and is logged after it has changed these very bytes.
-  const pages = { id: kept.pages.id.slice(), footprint: kept.pages.footprint };
+  const pages = { id: pooledCopy(kept.pages.id), footprint: kept.pages.footprint };
   return { epoch, back, tags, kept: { ...kept, pages } };
 }
 

@@ -374,7 +374,7 @@ export class ItemLayout implements SharedItems {
 
   version(item: Handle): Sequence {
     const code = (this.#word(item, 5) >>> epochShift) & epochMask;
-    const epoch = code === uncoded ? this.#extras(item).epoch : this.#epochs.epochOf(code);
+    const epoch = code === uncoded ? this.extras(item).epoch : this.#epochs.epochOf(code);
     return (epoch * half + this.#word(item, 2)) as Sequence;
   }
 
@@ -384,7 +384,7 @@ export class ItemLayout implements SharedItems {
 
   stamp(item: Handle): Sequence {
     const back = (this.#word(item, 5) >>> backShift) & backMax;
-    return (this.version(item) - (back === backMax ? this.#extras(item).back : back)) as Sequence;
+    return (this.version(item) - (back === backMax ? this.extras(item).back : back)) as Sequence;
   }
 
   /** Shard time; 0 = never. */
@@ -408,7 +408,7 @@ export class ItemLayout implements SharedItems {
   }
 
   tags(item: Handle): readonly string[] {
-    return this.#extras(item).tags;
+    return this.extras(item).tags;
   }
 
   /** Whether the item has extras, such as tags. */
@@ -418,7 +418,7 @@ export class ItemLayout implements SharedItems {
 
   /** The rare fields that have no fixed place in a slot. */
   kept(item: Handle): KeptFields {
-    return this.#extras(item).kept;
+    return this.extras(item).kept;
   }
 
   isTagged(item: Handle): boolean {
@@ -519,13 +519,13 @@ export class ItemLayout implements SharedItems {
   }
 
   rare(item: Handle): RareFields {
-    const { tags, kept } = this.#extras(item);
+    const { tags, kept } = this.extras(item);
     return { expiresAt: this.expiresAt(item), tags, insync: this.insync(item), ...kept };
   }
 
   /** The contents in the form for another copy. The value is valid until any item changes. */
   fields(item: Handle): StoredFields {
-    const { tags, kept } = this.#extras(item);
+    const { tags, kept } = this.extras(item);
     this.locate(item);
     const { source, start, length } = this;
     // Steps make one for every item, and spreading objects is slow.
@@ -610,7 +610,7 @@ export class ItemLayout implements SharedItems {
     return this.start + this.length;
   }
 
-  #extras(item: Handle): Extras {
+  extras(item: Handle): Extras {
     const at = this.#locateExtras(item);
     if (at < 0) return noExtras;
     return decodeExtras(this.source, at);

@@ -74,9 +74,9 @@ export class ItemRoom {
 
   /** Releases all reservations. */
   release(): void {
-    for (const { slot, first } of this.#more.splice(0)) {
-      if (slot !== none) this.#arena.free(slot);
-      this.#pieces.free(first);
+    for (let one = this.#more.pop(); one !== undefined; one = this.#more.pop()) {
+      if (one.slot !== none) this.#arena.free(one.slot);
+      this.#pieces.free(one.first);
     }
     if (this.#slot !== none) this.#arena.free(this.#slot);
     this.#pieces.free(this.#first);

@@ -1,11 +1,12 @@
 // An atomic operation's view of one item's pages, including its pending changes (PROTOCOL §18).
 
+import { pooledCopy } from "../../base/byte-pool.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { PageChange, PageEdit, PagesOf } from "../../model/data-record.js";
 import { limits } from "../../model/limits.js";
 import { pageKey } from "../../model/page-key.js";
 import type { StepPages } from "../../model/step.js";
-import { footprintOf } from "../footprint.js";
+import { plainFootprint } from "../footprint.js";
 import { edited } from "../page-edits.js";
 
 /** A page that was changed. */
@@ -19,6 +20,9 @@ type Draft = {
   /** Bytes that the edits take in a record. */
   editBytes: number;
 };
+
+/** A changed page, and its new contents unless it is removed. */
+export type WrittenPage = { readonly change: PageChange; readonly value: Uint8Array | undefined };
 
 /** Bytes of an edit besides what it adds. */
 const editHeadBytes = 8;
@@ -60,7 +64,7 @@ export class DraftPages implements StepPages {
     const isFirst = !this.#drafts.has(page);
     const draft = this.#draftOf(page);
     const edit = { at, removed, added };
-    draft.bytes = edited(bytes, [edit], !isFirst);
+    draft.bytes = edited(bytes, edit, !isFirst);
     if (draft.edits === undefined) return;
     draft.edits.push(edit);
     draft.editBytes += added.length + editHeadBytes;
@@ -83,15 +87,18 @@ export class DraftPages implements StepPages {
   }
 
   /** The changes, with the present contents of pages that are not removed. */
-  *changes(): Generator<{ readonly change: PageChange; readonly value: Uint8Array | undefined }> {
-    for (const [page, { charged, bytes, edits }] of this.#drafts) {
+  changes(): WrittenPage[] {
+    const written: WrittenPage[] = [];
+    for (const [page, { charged, bytes: value, edits }] of this.#drafts) {
       const key = pageKey(this.#id, page);
-      if (bytes === undefined) {
-        if (charged > 0) yield { change: { kind: "remove", key }, value: bytes };
+      if (value === undefined) {
+        if (charged > 0) written.push({ change: { kind: "remove", key }, value });
       } else if (edits === undefined) {
-        yield { change: { kind: "write", key, value: bytes }, value: bytes };
-      } else yield { change: { kind: "edit", key, edits }, value: bytes };
+        // The record outlives the buffers of edited pages.
+        written.push({ change: { kind: "write", key, value: pooledCopy(value) }, value });
+      } else written.push({ change: { kind: "edit", key, edits }, value });
     }
+    return written;
   }
 
   #unchanged(page: number): Uint8Array | undefined {
@@ -114,7 +121,6 @@ export class DraftPages implements StepPages {
   }
 
   #chargeOf(bytes: Uint8Array): number {
-    const key = this.#id.length + 4;
-    return footprintOf({ key, value: bytes.length, tags: [], rare: false });
+    return plainFootprint(this.#id.length + 4 + bytes.length);
   }
 }

@@ -36,7 +36,7 @@ export function replyToRead(read: ReadResult, hit: boolean, context: ReadContext
     ageMs: hit ? Math.max(0, Math.floor(now - read.writtenAt)) : 0,
     loadStamp: hit ? 0 : last,
     servedBy,
-    fence: { sequence, ...origin },
+    fence: { shard: origin.shard, epoch: origin.epoch, mapVersion: origin.mapVersion, sequence },
   };
 }
 
@@ -104,7 +104,9 @@ export function replyTo(
       const seen = Math.max(fence.sequence, evaluation.version);
       const { result = emptyBytes } = evaluation;
       const isWhole = evaluation.status !== "MISS";
-      return { kind: "step", result, achieved, fence: { ...fence, sequence: seen }, isWhole };
+      const { shard, epoch, mapVersion } = fence;
+      const read = { shard, epoch, mapVersion, sequence: seen };
+      return { kind: "step", result, achieved, fence: read, isWhole };
     }
     default:
       return unreachable(request);

@@ -50,16 +50,16 @@ export type Described = {
   readonly group: CommandGroup;
   readonly summary: string;
   /** Absent = it names no keys. */
-  readonly keys?: KeyIndexes;
+  readonly keys?: KeyIndexes | undefined;
   /** Whether it may change items. */
-  readonly writes?: boolean;
+  readonly writes?: boolean | undefined;
   /** For commands whose second word chooses what to do: those words in lower case, with arity. */
-  readonly parts?: Readonly<Record<string, number>>;
+  readonly parts?: Readonly<Record<string, number>> | undefined;
   /**
    * Lets a transaction fail before its first effect.
    * @throws {CacheError} when the command would be rejected for its arguments alone
    */
-  readonly precheck?: (words: Args, slotOf: SlotOf) => void;
+  readonly precheck?: ((words: Args, slotOf: SlotOf) => void) | undefined;
 };
 
 /** A command on items of one slot. It runs alone or as a part of a step. */
@@ -67,14 +67,14 @@ export type ItemCommand = Described & {
   /** @throws {CommandError} before it has changed anything */
   readonly run: (items: Items, words: Args) => Reply;
   /** Whether it returns the elements of one collection, which may be many; see long-reads.ts. */
-  readonly isLong?: boolean;
+  readonly isLong?: boolean | undefined;
   /**
    * Milliseconds for which it waits if it finds nothing; 0 = without end, undefined = not at all.
    * @throws {CommandError} when the words name no time
    */
-  readonly waitMs?: (words: Args) => number | undefined;
+  readonly waitMs?: ((words: Args) => number | undefined) | undefined;
   /** How to join the replies when the keys are in several slots; absent = that is refused. */
-  readonly spread?: "list" | "sum" | "ok";
+  readonly spread?: "list" | "sum" | "ok" | undefined;
 };
 
 const oneKey: KeyIndexes = { first: 1, last: 1, step: 1 };
@@ -88,11 +88,27 @@ export function itemCommands(
   rows: Readonly<Record<string, readonly [arity: number, summary: string, row: Row]>>,
 ): ItemCommand[] {
   return Object.entries(rows).map(([name, [arity, summary, row]]) => {
-    const described = { name, arity, group, summary, keys: oneKey, ...row };
-    const { parts, run } = row;
-    if (parts === undefined) return described;
-    const help = helpOf(name, parts);
-    return { ...described, run: (items, words) => (isHelp(words) ? help : run(items, words)) };
+    const { keys = oneKey, writes, parts, precheck, isLong, waitMs, spread } = row;
+    const help = parts && helpOf(name, parts);
+    const run: ItemCommand["run"] =
+      help === undefined
+        ? row.run
+        : (items, words) => (isHelp(words) ? help : row.run(items, words));
+    // Every command has every field, so that V8 sees one object layout.
+    return {
+      name,
+      arity,
+      group: row.group ?? group,
+      summary,
+      keys,
+      writes,
+      parts,
+      precheck,
+      run,
+      isLong,
+      waitMs,
+      spread,
+    };
   });
 }
 
@@ -132,7 +148,10 @@ export function keyIndexesOf({ keys }: Described, words: Args): number[] {
 }
 
 export function keysOf(command: Described, words: Args): Uint8Array[] {
-  return keyIndexesOf(command, words).flatMap((at) => words[at] ?? []);
+  if (command.keys === oneKey) return words[1] === undefined ? [] : [words[1]];
+  const keys: Uint8Array[] = [];
+  for (const at of keyIndexesOf(command, words)) if (words[at] !== undefined) keys.push(words[at]);
+  return keys;
 }
 
 /** @throws {CacheError} when a check has found a problem */
@@ -152,7 +171,7 @@ function fits(arity: number, words: number): boolean {
 /** Why a request is malformed, in Redis' words; undefined = it is not. */
 export function malformed({ name, arity, parts }: Described, words: Args): string | undefined {
   if (!fits(arity, words.length)) return wrongArity(name);
-  const [, second] = words;
+  const second = words[1];
   if (parts === undefined || second === undefined) return undefined;
   if (isHelp(words)) return words.length === 2 ? undefined : wrongArity(`${name}|help`);
   const part = textOf(second).toLowerCase();

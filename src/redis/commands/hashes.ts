@@ -5,7 +5,6 @@ import { ok, type Reply } from "../../resp/reply.js";
 import {
   type Args,
   bigintOf,
-  bytesOf,
   CommandError,
   integerOf,
   syntaxError,
@@ -61,14 +60,13 @@ function incrby(items: Items, words: Args): Reply {
 function randomFields(items: Items, words: Args): Reply {
   const [, key = none, count, option] = words;
   const hash = items.hash(key);
-  if (count === undefined) return someOf(hash, 1, items).map(([name]) => bytesOf(name))[0] ?? null;
+  if (count === undefined) return someOf(hash, 1, items).map(([name]) => name)[0] ?? null;
   if (words.length > 4 || (option !== undefined && upper(option) !== "WITHVALUES")) {
     throw new CommandError(syntaxError);
   }
   const chosen = someOf(hash, integerOf(count), items);
-  if (option === undefined) return chosen.map(([name]) => bytesOf(name));
-  const entries = chosen.map(([name, value]) => [bytesOf(name), value] as const);
-  return { kind: "pairs", entries };
+  if (option === undefined) return chosen.map(([name]) => name);
+  return { kind: "pairs", entries: chosen };
 }
 
 export const hashCommands = itemCommands("hash", {
@@ -116,9 +114,7 @@ export const hashCommands = itemCommands("hash", {
     {
       isLong: true,
       run: (items, [, key = none]) => {
-        const fields = items.all(items.hash(key));
-        const entries = Array.from(fields, ([name, value]) => [bytesOf(name), value] as const);
-        return { kind: "map", entries };
+        return { kind: "map", entries: [...items.all(items.hash(key))] };
       },
     },
   ],
@@ -150,8 +146,7 @@ export const hashCommands = itemCommands("hash", {
     "Returns the names of a hash's fields.",
     {
       isLong: true,
-      run: (items, [, key = none]) =>
-        Array.from(items.all(items.hash(key)), ([name]) => bytesOf(name)),
+      run: (items, [, key = none]) => Array.from(items.all(items.hash(key)), ([name]) => name),
     },
   ],
   hvals: [
@@ -196,7 +191,7 @@ export const hashCommands = itemCommands("hash", {
         scanItem(
           { words, work: items.work },
           () => items.hash(words[1] ?? none),
-          ([name, value]) => [bytesOf(name), value],
+          ([name, value]) => [name, value],
           "NOVALUES",
         ),
     },

@@ -4,6 +4,7 @@ import { tagsProblem } from "../../model/argument-check.js";
 import { bitCommands } from "./bits.js";
 import { blockingListCommands, blockingSetCommands } from "./blocking.js";
 import { demand, type ItemCommand, itemCommands } from "./command.js";
+import { CommandIndex } from "./command-index.js";
 import { fieldExpiryCommands } from "./field-expiry.js";
 import { geoCommands } from "./geo.js";
 import { geoSearchCommands } from "./geo-search.js";
@@ -56,9 +57,9 @@ export const allItemCommands: readonly ItemCommand[] = [
   ...taggedCommands,
 ];
 
-const byName = new Map(allItemCommands.map((command) => [command.name, command]));
+const index = new CommandIndex(allItemCommands);
 
-/** @param name in lower case */
-export function itemCommand(name: string): ItemCommand | undefined {
-  return byName.get(name);
+/** The command that the first argument of a request names, in any case. */
+export function itemCommand(name: Uint8Array | undefined): ItemCommand | undefined {
+  return name && index.find(name, 0, name.length);
 }

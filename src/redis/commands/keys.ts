@@ -147,7 +147,7 @@ function sizeOf(items: Items, key: Uint8Array, kind: "hash" | "set" | "zset"): n
 function namesIn(items: Items, key: Uint8Array, kind: "hash" | "set" | "zset"): string[] {
   if (kind === "set") return [...items.work.all(items.members(key))];
   if (kind === "zset") return Array.from(items.work.all(items.scores(key)), ([member]) => member);
-  return [...items.work.all(items.hash(key))].flatMap(([field, value]) => [field, textOf(value)]);
+  return [...items.work.all(items.hash(key))].flatMap((field) => field.map(textOf));
 }
 
 function isInteger(text: string): boolean {

@@ -43,10 +43,15 @@ const units: Readonly<Record<string, Unit>> = {
 };
 
 /** Milliseconds from now. @throws {CommandError} when the time is invalid */
-function lifetime(word: Uint8Array | undefined, given: GivenTime): number {
-  const ms = lifetimeOf(word, given);
-  if (bigintOf(word) > 0n) return ms;
-  throw new CommandError(`ERR invalid expire time in '${given.command}' command`);
+function lifetime(
+  word: Uint8Array | undefined,
+  { unitMs, isDate }: Unit,
+  command: string,
+  wall: number,
+): number {
+  const ms = lifetimeOf(word, { unitMs, isDate, command, wall });
+  if (integerOf(word) > 0) return ms;
+  throw new CommandError(`ERR invalid expire time in '${command}' command`);
 }
 
 /** @throws {CommandError} when the options are malformed or exclude each other */
@@ -72,7 +77,7 @@ export function setOptions(words: Args, wall: number): SetOptions {
     } else throw new CommandError(syntaxError);
   }
   // A wrong option is told before a wrong time.
-  const ttl = time && lifetime(time.word, { ...time.unit, command: "set", wall });
+  const ttl = time && lifetime(time.word, time.unit, "set", wall);
   return { condition, returnsOld, ttl: ttl ?? (keeps ? "keep" : "default"), tags };
 }
 
@@ -90,7 +95,7 @@ export function set(items: Items, words: Args): Reply {
 
 function setFor(unit: Unit, command: string) {
   return (items: Items, [, key = none, time, value = none]: Args): Reply => {
-    const ms = lifetime(time, { ...unit, command, wall: items.wall });
+    const ms = lifetime(time, unit, command, items.wall);
     items.put(key, value, boundedTtl(ms));
     return ok;
   };
@@ -122,8 +127,7 @@ function getex(items: Items, words: Args): Reply {
   if (value === undefined) return null;
   if (persists) items.expireIn(key, "none");
   if (time !== undefined) {
-    const given = { ...time.unit, command: "getex", wall: items.wall };
-    items.expireIn(key, lifetime(time.word, given));
+    items.expireIn(key, lifetime(time.word, time.unit, "getex", items.wall));
   }
   return value;
 }

@@ -2,7 +2,7 @@
 // interpreter also has the integers of Lua 5.3, with 32 bits, which would overflow; scripts never
 // see them.
 
-import { textOf } from "../types/args.js";
+import { shortInteger, textOf } from "../types/args.js";
 
 type Value = {
   readonly value: number;
@@ -43,6 +43,11 @@ export function useDoublesOnly(require: NodeJS.Require): void {
   prototype.setivalue = prototype.setfltvalue;
   const { luaO_str2num: parse } = objects;
   objects.luaO_str2num = (text, value) => {
+    const short = shortInteger(text);
+    if (short !== undefined) {
+      value.setfltvalue(short);
+      return text.length + 1;
+    }
     const length = parse(text, value);
     const exact = length === 0 ? namedNumber(text) : longHexadecimal(text);
     if (exact === undefined) return length;

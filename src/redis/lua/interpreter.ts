@@ -3,11 +3,13 @@
 // replaced.
 
 import { createRequire } from "node:module";
+import { pooledCopy } from "../../base/byte-pool.js";
 import { fromUtf8, utf8 } from "../../base/bytes.js";
 import { textOf } from "../types/args.js";
 import type { ScriptBudget } from "./budget.js";
 import { cutOffFractions, useDoublesOnly } from "./doubles.js";
 import { formatNumber } from "./number-format.js";
+import { tuneInterpreter } from "./tuning.js";
 
 /** A state of the interpreter; its content is the interpreter's own. */
 export type LuaState = { readonly brand: "lua" };
@@ -86,8 +88,6 @@ type Strings = {
   luaS_hash(bytes: Uint8Array): string;
   luaS_hashlongstr(text: { hash: string | null; getstr(): Uint8Array }): string;
 };
-/** How calls cut and fill the stack. */
-type Calls = { adjust_top(state: { top: number; stack: unknown[] }, top: number): void };
 
 /** How an instruction fails. */
 type Errors = { luaG_runerror(state: LuaState, text: Uint8Array): never };
@@ -151,7 +151,7 @@ function load(): { readonly lua: Lua; readonly lauxlib: Auxiliary; readonly lual
     return bless(state, text);
   };
   strings.luaS_new = function copied(state, text) {
-    return strings.luaS_bless(state, text.slice());
+    return strings.luaS_bless(state, pooledCopy(text));
   };
   // Its own drops the leading zero of each byte, so that "\1\35" and "\18\3" are the same key.
   strings.luaS_hash = (bytes) => `|${textOf(bytes)}`;
@@ -160,6 +160,7 @@ function load(): { readonly lua: Lua; readonly lauxlib: Auxiliary; readonly lual
     return text.hash;
   };
   useDoublesOnly(require);
+  tuneInterpreter(require);
   meterTableLibrary(require);
   cutOffFractions(require);
   const tables = require("fengari/src/ltable.js") as Tables;
@@ -168,13 +169,6 @@ function load(): { readonly lua: Lua; readonly lauxlib: Auxiliary; readonly lual
   tables.luaH_setfrom = (state, table, key, value) => {
     if (sealed.has(table)) raise(state, utf8("Attempt to modify a readonly table"));
     assign(state, table, key, value);
-  };
-  // Its own deletes elements of an array, which takes V8 longer than the call that needs it.
-  const calls = require("fengari/src/ldo.js") as Calls;
-  const { adjust_top: fill } = calls;
-  calls.adjust_top = (state, top) => {
-    if (state.top < top) fill(state, top);
-    while (state.top > top) state.stack[--state.top] = undefined;
   };
   const loaded = require("fengari");
   if (before === undefined) delete process.env["FENGARICONF"];

@@ -5,12 +5,10 @@ import { type LuaState, lauxlib, lua } from "./interpreter.js";
 
 type Run = (state: LuaState) => number;
 
-function ofNumbers(count: number, compute: (...numbers: number[]) => number): Run {
+function ofNumbers(count: 1 | 2, compute: (first: number, second: number) => number): Run {
   return (state) => {
-    const numbers = Array.from({ length: count }, (_, at) => {
-      return lauxlib.luaL_checknumber(state, at + 1);
-    });
-    lua.lua_pushnumber(state, compute(...numbers));
+    const first = lauxlib.luaL_checknumber(state, 1);
+    lua.lua_pushnumber(state, compute(first, count === 2 ? lauxlib.luaL_checknumber(state, 2) : 0));
     return 1;
   };
 }

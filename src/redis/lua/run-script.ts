@@ -311,7 +311,7 @@ function argumentsOf(state: LuaState): Uint8Array[] | undefined {
       const word = lua.lua_tostring(state, at) ?? new Uint8Array(0);
       // Short ones cost less than the call does.
       if (word.length > 1024) spend(word.length);
-      words.push(word.slice());
+      words.push(word);
     } else return undefined;
   }
   return words;

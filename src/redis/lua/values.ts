@@ -61,7 +61,7 @@ function pushRare(state: LuaState, reply: Rare, mode: ScriptMode): void {
       return;
     case "map":
     case "pairs":
-      pushList(state, reply.entries.flat(), mode);
+      pushList(state, flattened(reply.entries), mode);
       return;
     case "rows":
       pushList(state, reply.entries, mode);
@@ -106,6 +106,13 @@ function pushThird(state: LuaState, reply: Rare, mode: ScriptMode): void {
     }
     lua.lua_setfield(state, -2, utf8(reply.kind));
   } else pushRare(state, reply, mode);
+}
+
+/** Like `flat`, which is ten times slower. */
+function flattened(entries: readonly (readonly [Reply, Reply])[]): Reply[] {
+  const items: Reply[] = [];
+  for (const entry of entries) items.push(entry[0], entry[1]);
+  return items;
 }
 
 function pushList(state: LuaState, items: readonly Reply[], mode: ScriptMode): void {

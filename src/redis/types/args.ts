@@ -1,6 +1,7 @@
 // Parses Redis command arguments as text and numbers, and defines the standard Redis errors that
 // clients match on.
 
+import { pooledBytes } from "../../base/byte-pool.js";
 import { byteText } from "../../base/bytes.js";
 import { CacheError } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
@@ -42,31 +43,56 @@ export const syntaxError = "ERR syntax error";
 export const crossSlot =
   "CROSSSLOT Keys in request don't hash to the same slot; give them a common {tag}";
 
-/** V8 keeps longer texts in pieces when they are joined. */
-const shortMax = 12;
+/** Up to this length, a loop converts faster than a Buffer does. */
+const shortMax = 48;
 
 /** The bytes as text with one character for each, so that different bytes stay different. */
 export function textOf(word: Uint8Array): string {
-  // Names of commands and numbers are done before a Buffer would be made.
   if (word.length <= shortMax) return byteText(word);
   return Buffer.from(word.buffer, word.byteOffset, word.length).toString("latin1");
 }
 
+/** The inverse of {@link textOf}. The result is pooled; see base/byte-pool.ts. */
 export function bytesOf(text: string): Uint8Array {
-  return Buffer.from(text, "latin1");
+  const { length } = text;
+  const bytes = pooledBytes(length);
+  if (length > 4 * shortMax)
+    Buffer.from(bytes.buffer, bytes.byteOffset, length).write(text, "latin1");
+  else for (let i = 0; i < length; i++) bytes[i] = text.charCodeAt(i);
+  return bytes;
 }
 
 /** The name of an option or command, in capitals. */
 export function upper(word: Uint8Array | undefined): string {
-  return word === undefined ? "" : textOf(word).toUpperCase();
+  if (word === undefined) return "";
+  // `toUpperCase` is a slow call into the runtime, and most clients send capitals.
+  for (let i = 0; i < word.length; i++)
+    if ((word[i] ?? 0) >= 0x61) return textOf(word).toUpperCase();
+  return textOf(word);
 }
 
 const integerMax = 2n ** 63n - 1n;
 
 const noInteger = "ERR value is not an integer or out of range";
 
+/** Parses a canonical integer of up to 15 digits, which a double holds exactly. */
+export function shortInteger(word: Uint8Array | undefined): number | undefined {
+  if (word === undefined || word.length > 15) return undefined;
+  const first = word[0] === 0x2d ? 1 : 0;
+  if (word.length === first || (word[first] === 0x30 && word.length > 1)) return undefined;
+  let value = 0;
+  for (let at = first; at < word.length; at++) {
+    const digit = (word[at] ?? 0) - 0x30;
+    if (digit < 0 || digit > 9) return undefined;
+    value = 10 * value + digit;
+  }
+  return first === 0 ? value : -value;
+}
+
 /** @throws {CommandError} with `failure` when the word is no integer of 64 bits */
 export function bigintOf(word: Uint8Array | undefined, failure: string = noInteger): bigint {
+  const short = shortInteger(word);
+  if (short !== undefined) return BigInt(short);
   const text = word === undefined || word.length > 20 ? "" : textOf(word);
   const value = /^(?:0|-?[1-9]\d*)$/.test(text) ? BigInt(text) : integerMax + 1n;
   if (value > integerMax || value < -integerMax - 1n) throw new CommandError(failure);
@@ -89,6 +115,8 @@ export type GivenTime = {
  */
 export function lifetimeOf(word: Uint8Array | undefined, given: GivenTime): number {
   const { unitMs, isDate, command, wall } = given;
+  const short = shortInteger(word);
+  if (short !== undefined) return short * unitMs - (isDate ? wall : 0);
   const ms = bigintOf(word) * BigInt(unitMs);
   const from = isDate ? 0n : BigInt(wall);
   if (ms < -integerMax - 1n || ms > integerMax - from) {
@@ -99,7 +127,7 @@ export function lifetimeOf(word: Uint8Array | undefined, given: GivenTime): numb
 
 /** The same as a number. Large ones are rounded. */
 export function integerOf(word: Uint8Array | undefined): number {
-  return Number(bigintOf(word));
+  return shortInteger(word) ?? Number(bigintOf(word));
 }
 
 /** Redis' words for a request that is too short or too long. */

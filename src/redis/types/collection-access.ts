@@ -1,5 +1,5 @@
 // The interfaces through which commands read and change hashes, sets, lists and sorted sets of any
-// size. A small collection is decoded whole; a large one is stored in pages (paged/entry-tree.ts),
+// size. A small collection is a single value; a large one is stored in pages (paged/entry-tree.ts),
 // of which a change writes one or two.
 //
 // `items.list(key)` and its counterparts open a collection, an empty one if the key is missing.
@@ -8,6 +8,9 @@
 
 /** A member of a sorted set. */
 export type Scored = readonly [member: string, score: number];
+
+/** A field of a hash. */
+export type Field = readonly [name: Uint8Array, value: Uint8Array];
 
 export type End = "LEFT" | "RIGHT";
 
@@ -58,7 +61,7 @@ export interface List extends Elements<Uint8Array> {
   remove(index: number, count: number): void;
 }
 
-export interface Hash extends Named<readonly [field: string, value: Uint8Array]> {
+export interface Hash extends Named<Field> {
   get(field: string): Uint8Array | undefined;
   set(field: string, value: Uint8Array): unknown;
   /** The same, but the field keeps its time to live. */

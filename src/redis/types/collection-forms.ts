@@ -5,15 +5,13 @@ import { bytesOf } from "./args.js";
 import type { Elements, Hash, List, Members, Scores } from "./collection-access.js";
 import {
   type CollectionKind,
-  decodeHash,
   decodeList,
-  decodeMembers,
-  decodeScores,
   encodeHash,
   encodeList,
   encodeMembers,
   encodeScores,
 } from "./collections.js";
+import { PackedHash, PackedMembers, PackedScores } from "./packed-collections.js";
 import type { Entry } from "./paged/entry-tree.js";
 import { ExpiringHash } from "./paged/expiring-hash.js";
 import { PagedHash, PagedList, PagedMembers, PagedScores } from "./paged/paged-collections.js";
@@ -26,12 +24,14 @@ export type CollectionForm<Any extends Elements<unknown>, Whole extends Any> = {
   readonly kind: CollectionKind;
   readonly empty: () => Whole;
   /** @throws {DecodeError} when the value is not what its mark says */
-  readonly decode: (value: Uint8Array) => Whole;
+  readonly decode: (value: Uint8Array) => Any;
   readonly encode: (whole: Whole) => Uint8Array;
   /** @param now shard time */
   readonly open: (trees: Trees, now: number) => Any;
   /** Writes a whole collection into new trees. */
   readonly fill: (trees: Trees, whole: Whole) => void;
+  /** Whether a value must stay inline although pages would be faster. */
+  readonly staysInline?: (value: Uint8Array, size: number) => boolean;
   /** How often each element is in the pages. */
   readonly copies: number;
 };
@@ -41,11 +41,16 @@ function entriesOf(names: Iterable<string>, read: (name: string) => Uint8Array):
   return [...names].sort().map((name) => ({ key: bytesOf(name), value: read(name) }));
 }
 
+/** Redis keeps the insertion order of such hashes, and clients rely on it. Pages are sorted. */
+const orderedHash = { fieldsMax: 512, bytesMax: 64 };
+
 export const hashForm: CollectionForm<Hash, SmallHash> = {
   kind: "hash",
   empty: () => new SmallHash(),
-  decode: decodeHash,
+  decode: (value) => new PackedHash(value),
   encode: encodeHash,
+  staysInline: (value, size) =>
+    size <= orderedHash.fieldsMax && new PackedHash(value).longestString() <= orderedHash.bytesMax,
   open: (trees, now) => (trees.count > 1 ? new ExpiringHash(trees, now) : new PagedHash(trees)),
   fill: (trees, hash) =>
     trees.at(0).fill(entriesOf(hash.keys(), (name) => hash.get(name) ?? emptyBytes)),
@@ -55,7 +60,7 @@ export const hashForm: CollectionForm<Hash, SmallHash> = {
 export const setForm: CollectionForm<Members, SmallMembers> = {
   kind: "set",
   empty: () => new SmallMembers(),
-  decode: decodeMembers,
+  decode: (value) => new PackedMembers(value),
   encode: encodeMembers,
   open: (trees) => new PagedMembers(trees),
   fill: (trees, members) => trees.at(0).fill(entriesOf(members, () => emptyBytes)),
@@ -76,7 +81,7 @@ export const listForm: CollectionForm<List, SmallList> = {
 export const scoresForm: CollectionForm<Scores, SmallScores> = {
   kind: "zset",
   empty: () => new SmallScores(),
-  decode: decodeScores,
+  decode: (value) => new PackedScores(value),
   encode: encodeScores,
   open: (trees) => new PagedScores(trees),
   fill(trees, scores) {

@@ -55,12 +55,12 @@ export function encodePaged(kind: CollectionKind, state: PagedState): Uint8Array
   else writer.u8(codes[kind] | paged | expiring).f64(keyExpiresAt);
   writer.varint(nextPage);
   for (const { root, height, size } of trees) writer.varint(root).varint(height).varint(size);
-  return writer.finish();
+  return writer.finishPooled();
 }
 
 /** @throws {DecodeError} when the value is not what its mark says */
 export function decodePaged(value: Uint8Array): PagedState {
-  const reader = new Reader(value.subarray(headBytes));
+  const reader = new Reader(value, headBytes);
   const keyExpiresAt = expiresWithElements(value) ? reader.f64() : undefined;
   const nextPage = reader.varint();
   const trees: TreeState[] = [];
@@ -73,12 +73,12 @@ export function decodePaged(value: Uint8Array): PagedState {
 export function encodeHash(hash: SmallHash): Uint8Array {
   const writer = new Writer(256).raw(mark).u8(codes.hash).varint(hash.size);
   for (const [field, value] of hash) writer.bytes(bytesOf(field)).bytes(value);
-  return writer.finish();
+  return writer.finishPooled();
 }
 
 /** @throws {DecodeError} when the value is not what its mark says */
 export function decodeHash(value: Uint8Array): SmallHash {
-  const reader = new Reader(value.subarray(headBytes));
+  const reader = new Reader(value, headBytes);
   const hash = new SmallHash();
   for (let left = reader.varint(); left > 0; left--) {
     hash.set(textOf(reader.bytes()), reader.bytes());
@@ -89,12 +89,12 @@ export function decodeHash(value: Uint8Array): SmallHash {
 export function encodeMembers(members: SmallMembers): Uint8Array {
   const writer = new Writer(256).raw(mark).u8(codes.set).varint(members.size);
   for (const member of members) writer.bytes(bytesOf(member));
-  return writer.finish();
+  return writer.finishPooled();
 }
 
 /** @throws {DecodeError} when the value is not what its mark says */
 export function decodeMembers(value: Uint8Array): SmallMembers {
-  const reader = new Reader(value.subarray(headBytes));
+  const reader = new Reader(value, headBytes);
   const members = new SmallMembers();
   for (let left = reader.varint(); left > 0; left--) members.add(textOf(reader.bytes()));
   return members;
@@ -103,24 +103,24 @@ export function decodeMembers(value: Uint8Array): SmallMembers {
 export function encodeList({ elements }: SmallList): Uint8Array {
   const writer = new Writer(256).raw(mark).u8(codes.list).varint(elements.length);
   for (const one of elements) writer.bytes(one);
-  return writer.finish();
+  return writer.finishPooled();
 }
 
 /** @throws {DecodeError} when the value is not what its mark says */
 export function decodeList(value: Uint8Array): SmallList {
-  const reader = new Reader(value.subarray(headBytes));
-  return new SmallList(Array.from({ length: reader.varint() }, () => reader.bytes()));
+  const reader = new Reader(value, headBytes);
+  return new SmallList(reader.list((from) => from.bytes()));
 }
 
 export function encodeScores(scores: SmallScores): Uint8Array {
   const writer = new Writer(256).raw(mark).u8(codes.zset).varint(scores.size);
   for (const [member, score] of scores) writer.f64(score).bytes(bytesOf(member));
-  return writer.finish();
+  return writer.finishPooled();
 }
 
 /** @throws {DecodeError} when the value is not what its mark says */
 export function decodeScores(value: Uint8Array): SmallScores {
-  const reader = new Reader(value.subarray(headBytes));
+  const reader = new Reader(value, headBytes);
   const scores = new SmallScores();
   for (let left = reader.varint(); left > 0; left--) {
     const score = reader.f64();
@@ -132,12 +132,12 @@ export function decodeScores(value: Uint8Array): SmallScores {
 export function encodeStream(trees: WholeTrees): Uint8Array {
   const writer = new Writer(4096).raw(mark).u8(codes.stream);
   trees.write(writer);
-  return writer.finish();
+  return writer.finishPooled();
 }
 
 /** @throws {DecodeError} when the value is not what its mark says */
 export function decodeStream(value: Uint8Array): WholeTrees {
-  return WholeTrees.read(new Reader(value.subarray(headBytes)));
+  return WholeTrees.read(new Reader(value, headBytes));
 }
 
 /** The indexes from `start` to `end`, both included; negative ones count from the end. */

@@ -34,6 +34,7 @@ import {
   kindOf,
   type ValueKind,
 } from "./collections.js";
+import { Packed } from "./packed-collections.js";
 import { ExpiringHash } from "./paged/expiring-hash.js";
 import { firstState, Trees } from "./paged/trees.js";
 import type { SmallHash } from "./small-collections.js";
@@ -126,12 +127,13 @@ export class Items {
    * Call it when a command has run. Returns what it has changed, if that is announced.
    * @param keys what it has read
    */
-  ran(keys: readonly Uint8Array[]): readonly ChangedKey[] {
-    for (const key of keys) this.#read?.set(textOf(key), this.#turn);
+  ran(keys: readonly Uint8Array[] | undefined): readonly ChangedKey[] | undefined {
+    if (keys !== undefined) for (const key of keys) this.#read?.set(textOf(key), this.#turn);
     this.#turn++;
     this.work.ran();
-    const changed = [...(this.#changedByCommand?.values() ?? [])];
-    this.#changedByCommand?.clear();
+    if (!this.#changedByCommand?.size) return undefined;
+    const changed = [...this.#changedByCommand.values()];
+    this.#changedByCommand.clear();
     return changed;
   }
 
@@ -214,7 +216,7 @@ export class Items {
       throw unsupported("ERR hash field expiry is unavailable until all nodes run this release");
     }
     const trees = this.#newTrees();
-    hashForm.fill(trees, hash as SmallHash);
+    hashForm.fill(trees, wholeOf<SmallHash>(hash));
     return new ExpiringHash(trees, this.now);
   }
 
@@ -328,11 +330,12 @@ export class Items {
     const { trees, lastDeadline } = hash;
     const present = this.#items.get(key);
     const expiresAt = ownExpiry ?? (present === undefined ? 0 : keyExpiryOf(present));
+    const didExpire = present !== undefined && expiresWithElements(present.value);
     const keyExpiresAt = lastDeadline === undefined ? undefined : expiresAt;
     const value = encodePaged("hash", { ...trees.state, keyExpiresAt });
     this.#note(key);
     this.#items.set(key, value, { ttl: "keep", tags: [], pages: trees.pages });
-    if (lastDeadline === undefined && !(present && expiresWithElements(present.value))) return;
+    if (lastDeadline === undefined && !didExpire) return;
     const ms = Math.min(this.#msUntil(expiresAt), this.#msUntil(lastDeadline ?? 0));
     this.#items.expire(key, Number.isFinite(ms) ? boundedTtl(Math.floor(ms)) : "none");
   }
@@ -373,27 +376,37 @@ export class Items {
       this.putTrees(key, form.kind, collection.trees as Trees);
       return;
     }
-    const whole = collection as Whole;
-    const value = form.encode(whole);
-    // One that was stored by an older release may be too large to be written anew in one step.
-    const isSmall = value.length <= wholeBytesMax || value.length * form.copies > newBytesMax;
+    const isPacked = collection instanceof Packed && collection.decoded === undefined;
+    const value = isPacked ? collection.bytes : form.encode(wholeOf(collection));
+    const isSmall =
+      value.length <= wholeBytesMax ||
+      (this.#fitsInline(key, value) && form.staysInline?.(value, collection.size) === true) ||
+      // One that was stored by an older release may be too large to be rewritten in one step.
+      value.length * form.copies > newBytesMax;
     if (isSmall || !this.#items.hasPages) {
       this.put(key, value, "keep");
       return;
     }
     const trees = this.#newTrees();
-    form.fill(trees, whole);
+    form.fill(trees, wholeOf(collection));
     this.putTrees(key, form.kind, trees);
+  }
+
+  /** Whether a value is safely below `max_item_bytes`, which does not apply to pages. */
+  #fitsInline(key: Uint8Array, value: Uint8Array): boolean {
+    const { maxItemBytes } = this.#items.namespace.config;
+    return maxItemBytes === 0 || key.length + value.length < maxItemBytes / 2;
   }
 
   /** Gives an item another key. Its pages go with it. */
   rename(from: Uint8Array, to: Uint8Array): void {
     const { item, how } = this.#copied(from);
     if (item === undefined) return;
+    const { value } = item;
     const pages = this.#items.pages(from);
     this.remove(from);
     this.#note(to);
-    this.#items.set(to, item.value, { ...how, pages });
+    this.#items.set(to, value, { ...how, pages });
   }
 
   /** @throws {CacheError} when it is too large to be copied at once */
@@ -475,6 +488,11 @@ export class Items {
     if (value !== undefined && kindOf(value) !== kind) throw new CommandError(wrongType);
     return value;
   }
+}
+
+/** The decoded form of a collection that is not in pages. */
+function wholeOf<Whole>(collection: Elements<unknown>): Whole {
+  return (collection instanceof Packed ? collection.whole() : collection) as Whole;
 }
 
 /** The shard time at which a key expires; 0 = never. */

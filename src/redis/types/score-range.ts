@@ -1,6 +1,6 @@
 // Parses and resolves sorted set ranges: by rank, by score or lexicographic, in either direction.
 
-import { CommandError, integerOf, textOf } from "./args.js";
+import { CommandError, integerOf, shortInteger, textOf } from "./args.js";
 import type { Range, Scored, Scores } from "./collection-access.js";
 import { indexRange } from "./collections.js";
 
@@ -19,6 +19,8 @@ export function scoreOf(
   word: Uint8Array | undefined,
   failure = "ERR value is not a valid float",
 ): number {
+  const short = shortInteger(word);
+  if (short !== undefined) return short;
   const text = word === undefined ? "" : textOf(word);
   const infinite = /^([+-]?)inf(?:inity)?$/i.exec(text);
   if (infinite !== null)

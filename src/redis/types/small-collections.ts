@@ -1,9 +1,11 @@
 // In-memory collections that are decoded whole: small ones, those of clusters that still run an
 // older release, and intermediate results.
 
+import { bytesOf } from "./args.js";
 import type {
   Elements,
   End,
+  Field,
   Hash,
   List,
   Members,
@@ -31,8 +33,8 @@ export class SmallHash extends Map<string, Uint8Array> implements Hash {
     this.set(field, value);
   }
 
-  from(index: number, count: number): Iterable<readonly [string, Uint8Array]> {
-    return some(this, index, count);
+  from(index: number, count: number): Iterable<Field> {
+    return Array.from(some(this, index, count), ([name, value]) => [bytesOf(name), value]);
   }
 
   part(): ScanPart {
@@ -94,9 +96,9 @@ export class SmallList implements List {
 }
 
 /** Compares by score, and by name where scores are equal. */
-function compare([a, x]: Scored, [b, y]: Scored): number {
-  if (x === y) return a < b ? -1 : 1;
-  return x < y ? -1 : 1;
+function compare(one: Scored, other: Scored): number {
+  if (one[1] === other[1]) return one[0] < other[0] ? -1 : 1;
+  return one[1] < other[1] ? -1 : 1;
 }
 
 export class SmallScores extends Map<string, number> implements Scores {

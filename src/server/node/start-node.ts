@@ -39,7 +39,7 @@ import { systemClock } from "../../platform/system-clock.js";
 import { threadMs } from "../../platform/thread-time.js";
 import { timedLogStore } from "../../platform/timed-log-store.js";
 import { defaultRaftConfig, timingForLease } from "../../raft/config.js";
-import { createStepProgram } from "../../redis/steps.js";
+import { createStepProgram } from "../../redis/executor.js";
 import type { CacheService } from "../../service/cache-service.js";
 import { createNodeServices, type NodeServices } from "../../service/node-services.js";
 import type { Flushes } from "../../service/origin/flushes.js";

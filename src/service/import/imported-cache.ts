@@ -6,7 +6,13 @@ import { concatBytes, emptyBytes } from "../../base/bytes.js";
 import type { Respond } from "../../driver/shard/shard-call.js";
 import { CacheError } from "../../model/cache-error.js";
 import { isCoordination } from "../../model/coordination/coordinate.js";
-import { type DataReply, type DataRequest, isRead, waitMsOf } from "../../model/data-request.js";
+import {
+  type DataReply,
+  type DataRequest,
+  isRead,
+  payloadBytes,
+  waitMsOf,
+} from "../../model/data-request.js";
 import { matchesGlob } from "../../model/glob.js";
 import type { RelayQuestion } from "../../model/relay.js";
 import type { ShardMap } from "../../model/shard-map.js";
@@ -51,7 +57,11 @@ export class ImportedCache implements ClientCache {
       this.#cache.execute(request, options, respond);
     } else if (gate.relays(namespace) && relayedKinds.has(request.kind)) {
       this.#relay(request, options, respond);
-    } else if (gate.relays(namespace) && request.kind === "step" && isCoordination(request.call)) {
+    } else if (
+      gate.relays(namespace) &&
+      request.kind === "step" &&
+      isCoordination(payloadBytes(request.call))
+    ) {
       const text = `namespace ${namespace} takes locks and limits after its import has switched`;
       respond({ ok: false, error: new CacheError("INVALID_ARGUMENT", text) });
     } else this.#runHere(request, options, respond);

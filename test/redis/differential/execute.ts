@@ -1,4 +1,5 @@
 // Runs a step on one server, and returns one reply for each of its commands.
+import { utf8 } from "../../../src/base/bytes.js";
 import { keyIndexesOf } from "../../../src/redis/commands/command.js";
 import { itemCommand } from "../../../src/redis/commands/item-commands.js";
 import { bytesOf } from "../../../src/redis/types/args.js";
@@ -7,7 +8,7 @@ import type { Step } from "./episodes.js";
 import { type Command, isError, itemsOf, nameOf, type Reply } from "./messages.js";
 
 export function keysOf(command: Command): string[] {
-  const described = itemCommand(nameOf(command).toLowerCase());
+  const described = itemCommand(utf8(nameOf(command).toLowerCase()));
   if (described === undefined) return [];
   return keyIndexesOf(described, command.map(bytesOf)).flatMap((at) => command[at] ?? []);
 }

@@ -16,6 +16,8 @@ import {
 } from "../../../redis/types/args.js";
 import { type ErrorReply, errorReply, ok, type Reply } from "../../../resp/reply.js";
 import { type Client, clientCommands } from "../client.js";
+import { onlyReply } from "../data.js";
+import { andThen, type MaybeAsync } from "../maybe-async.js";
 
 const none = emptyBytes;
 const get = utf8("GET");
@@ -79,19 +81,20 @@ export function mayUseSeveralSlots(client: Client, words: Args, slotOf: SlotOf):
   return mayBorrow(client, source, keysElsewhere(keys, slotOf));
 }
 
-async function run(client: Client, words: Args): Promise<Reply> {
+function run(client: Client, words: Args): MaybeAsync<Reply> {
   const call = scriptCallOf(client, words);
   if (call === undefined) return errorReply(noScript);
   const { data } = client.services;
   const [key = none] = call.keys;
   const others = keysElsewhere(call.keys, data.options.slots.slotsOf(client.namespace));
-  const borrowed = others.length === 0 ? [] : await borrow(client, call.source, others);
-  if (borrowed === undefined) throw unsupported(crossSlot);
-  if (!Array.isArray(borrowed)) return borrowed;
-  const work = { kind: "script", ...call, home: key, borrowed } as const;
-  const how = { work, isRead: call.isRead, keeps: data.keepsNext(client) };
-  const answer = await data.step(client, key, how);
-  return "kind" in answer ? answer : (answer.replies[0] ?? null);
+  const { source, sha, keys, args, isRead } = call;
+  return andThen(others.length === 0 ? [] : borrow(client, source, others), (borrowed) => {
+    if (borrowed === undefined) throw unsupported(crossSlot);
+    if (!Array.isArray(borrowed)) return borrowed;
+    const work = { kind: "script", source, sha, keys, args, isRead, home: key, borrowed } as const;
+    const how = { work, isRead, keeps: data.keepsNext(client) };
+    return andThen(data.step(client, key, how), onlyReply);
+  });
 }
 
 /**

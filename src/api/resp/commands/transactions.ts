@@ -6,6 +6,7 @@ import { type Args, textOf } from "../../../redis/types/args.js";
 import { errorReply, ok, type Reply } from "../../../resp/reply.js";
 import { type Client, clientCommands, type WatchedKey } from "../client.js";
 import { encodedText } from "../data.js";
+import { withCleanup } from "../maybe-async.js";
 import { runTransaction } from "../transaction-run.js";
 
 const execAborted = "EXECABORT Transaction discarded because of previous errors.";
@@ -24,9 +25,12 @@ function exec(client: Client): Reply | Promise<Reply> {
   if (transaction === undefined) return errorReply("ERR EXEC without MULTI");
   if (transaction.failed) return errorReply(execAborted);
   client.isExecuting = true;
-  return runTransaction(client, transaction.queued, watched).finally(() => {
-    client.isExecuting = false;
-  });
+  return withCleanup(
+    () => runTransaction(client, transaction.queued, watched),
+    () => {
+      client.isExecuting = false;
+    },
+  );
 }
 
 async function watch(client: Client, [, ...keys]: Args): Promise<Reply> {

@@ -2,8 +2,9 @@
 // by deadline. Reads must not modify anything, so they only skip expired fields; every write
 // removes some.
 
-import { emptyBytes } from "../../../base/bytes.js";
+import { bytesEqual, emptyBytes } from "../../../base/bytes.js";
 import { bytesOf, textOf } from "../args.js";
+import type { Field } from "../collection-access.js";
 import type { PageTree } from "./page-tree.js";
 import { PagedHash } from "./paged-collections.js";
 import { bytesOfScore, scoreIn, scoreOrder, scoreOrderBytes } from "./score-bytes.js";
@@ -104,7 +105,7 @@ export class ExpiringHash extends PagedHash {
   }
 
   /** Both trees are in the order of the fields, so one pass over each finds those that are due. */
-  override *from(index: number, count: number): Generator<readonly [string, Uint8Array]> {
+  override *from(index: number, count: number): Generator<Field> {
     if (this.#dueCount() === 0) {
       yield* super.from(index, count);
       return;
@@ -114,7 +115,7 @@ export class ExpiringHash extends PagedHash {
     const deadlines = this.#byField.entries(start, count);
     let next = deadlines.next();
     for (const entry of super.from(index, count)) {
-      if (next.done === true || textOf(next.value.key) !== entry[0]) yield entry;
+      if (next.done === true || !bytesEqual(next.value.key, entry[0])) yield entry;
       else {
         if (scoreIn(next.value.value) > this.#now) yield entry;
         next = deadlines.next();

@@ -1,19 +1,23 @@
 // A counted B+ tree over pages: each internal row stores the number of entries below it, so lookup
 // by index is as fast as by key. See entry-tree.ts for its use.
 
+import { pooledCopy } from "../../../base/byte-pool.js";
 import { concatBytes, emptyBytes } from "../../../base/bytes.js";
 import { CacheError } from "../../../model/cache-error.js";
 import type { StepPages } from "../../../model/step.js";
 import type { Entry, EntryTree, Spot } from "./entry-tree.js";
 import {
-  compareAt,
+  compareEntry,
   entryBytes,
   entryEnd,
+  findEntry,
+  findRow,
   keyBetween,
   type Row,
   read,
   rowBytes,
   rowEnd,
+  rowKey,
   u32,
   u32At,
   varintAt,
@@ -26,6 +30,8 @@ const pageMax = 4000;
  */
 const smallPage = pageMax / 4;
 const joinedMax = (pageMax * 3) / 4;
+/** Rows of an internal page, however long their keys. With one, each split would add a level. */
+const rowsMin = 2;
 
 /** What an item says of a tree. */
 export type TreeState = {
@@ -69,34 +75,21 @@ export class PageTree implements EntryTree<PathSpot> {
 
   seek(key: Uint8Array): PathSpot {
     const path: Turn[] = [];
-    let { root: page, size: rest } = this.state;
-    if (rest === 0) return { index: 0, isFound: false, path };
+    let page = this.state.root;
+    if (this.size === 0) return { index: 0, isFound: false, path };
     let index = 0;
     for (let level = this.state.height; level > 0; level--) {
       const bytes = this.#bytes(page);
-      let at = 0;
-      for (let next = rowEnd(bytes, 0); next < bytes.length; ) {
-        const end = rowEnd(bytes, next);
-        if (compareAt(bytes, end - read.value, end, key) > 0) break;
-        index += u32At(bytes, at + 4);
-        at = next;
-        next = end;
-      }
+      const { at, before } = findRow(bytes, key);
+      index += before;
       path.push({ page, at });
       page = u32At(bytes, at);
     }
     const bytes = this.#bytes(page);
-    let [at, order] = [0, -1];
-    for (rest = bytes.length; at < rest; index++) {
-      const keyLength = varintAt(bytes, at);
-      const valueLength = varintAt(bytes, read.next);
-      const end = read.next + keyLength;
-      order = compareAt(bytes, read.next, end, key);
-      if (order >= 0) break;
-      at = end + valueLength;
-    }
+    const { at, before } = findEntry(bytes, key);
     path.push({ page, at });
-    return { index, isFound: order === 0, path };
+    const isFound = at < bytes.length && compareEntry(bytes, at, key) === 0;
+    return { index: index + before, isFound, path };
   }
 
   seekIndex(index: number): PathSpot {
@@ -184,7 +177,7 @@ export class PageTree implements EntryTree<PathSpot> {
     const { key, value: old } = entryAt(bytes, at);
     const end = entryEnd(bytes, at);
     if (old.length === value.length) {
-      this.#pages.edit(page, end - old.length, old.length, value.slice());
+      this.#pages.edit(page, end - old.length, old.length, pooledCopy(value));
       return;
     }
     const entry = entryBytes(key, value);
@@ -300,7 +293,7 @@ export class PageTree implements EntryTree<PathSpot> {
     };
     for (const row of rows) {
       const text = rowBytes(row);
-      if (parts.length > 0 && bytes + text.length > pageMax) flush();
+      if (parts.length >= rowsMin && bytes + text.length > pageMax) flush();
       if (parts.length === 0) key = row.key;
       parts.push(text);
       bytes += text.length;
@@ -341,15 +334,17 @@ export class PageTree implements EntryTree<PathSpot> {
     this.#pages.edit(page, at + 4, 4, u32(left.entries));
     this.#pages.edit(page, next, 0, rowBytes(right));
     const bytes = this.#bytes(page);
-    if (bytes.length <= pageMax) {
+    const starts: number[] = [];
+    for (let start = 0; start < bytes.length; start = rowEnd(bytes, start)) starts.push(start);
+    if (bytes.length <= pageMax || starts.length < 2 * rowsMin) {
       this.#count(above, 1);
       return;
     }
-    let cut = 0;
-    const isLast = rowEnd(bytes, next) === bytes.length;
-    while (cut < (isLast ? next : bytes.length / 2)) cut = rowEnd(bytes, cut);
+    // Appending leaves the page full, unless its fan-out is so low that the tree would degenerate.
+    const isAppend = next === starts.at(-1) && starts.length > 4 * rowsMin;
+    const cut = isAppend ? next : (starts[starts.length >> 1] ?? next);
     const other = bytes.slice(cut);
-    const key = other.slice(rowEnd(other, 0) - read.value, rowEnd(other, 0));
+    const key = rowKey(other, 0);
     const added = this.#newPage();
     this.#pages.edit(page, cut, bytes.length - cut, emptyBytes);
     this.#pages.write(added, other);

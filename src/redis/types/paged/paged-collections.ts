@@ -1,9 +1,19 @@
 // Paged implementations of large hashes, sets, lists and sorted sets. An update touches only the
 // pages of its entries, and never reads the whole collection.
 
+import { pooledCopy } from "../../../base/byte-pool.js";
 import { emptyBytes } from "../../../base/bytes.js";
 import { bytesOf, textOf } from "../args.js";
-import type { End, Hash, List, Members, ScanPart, Scored, Scores } from "../collection-access.js";
+import type {
+  End,
+  Field,
+  Hash,
+  List,
+  Members,
+  ScanPart,
+  Scored,
+  Scores,
+} from "../collection-access.js";
 import type { PageTree, PathSpot } from "./page-tree.js";
 import { bytesOfScore, scoreIn, scoreOrder, scoreOrderBytes } from "./score-bytes.js";
 import type { Trees } from "./trees.js";
@@ -64,7 +74,7 @@ class PagedNames {
 export class PagedHash extends PagedNames implements Hash {
   get(field: string): Uint8Array | undefined {
     const spot = this.find(field);
-    return spot.isFound ? this.tree.at(spot).value.slice() : undefined;
+    return spot.isFound ? pooledCopy(this.tree.at(spot).value) : undefined;
   }
 
   set(field: string, value: Uint8Array): void {
@@ -75,9 +85,9 @@ export class PagedHash extends PagedNames implements Hash {
     this.write(field, value);
   }
 
-  *from(index: number, count: number): Generator<readonly [string, Uint8Array]> {
+  *from(index: number, count: number): Generator<Field> {
     for (const { key, value } of this.tree.entries(index, count)) {
-      yield [textOf(key), value.slice()];
+      yield [pooledCopy(key), pooledCopy(value)];
     }
   }
 }
@@ -106,12 +116,12 @@ export class PagedList implements List {
   }
 
   *from(index: number, count: number): Generator<Uint8Array> {
-    for (const { value } of this.#tree.entries(index, count)) yield value.slice();
+    for (const { value } of this.#tree.entries(index, count)) yield pooledCopy(value);
   }
 
   at(index: number): Uint8Array | undefined {
     if (index < 0 || index >= this.size) return undefined;
-    return this.#tree.at(this.#tree.seekIndex(index)).value.slice();
+    return pooledCopy(this.#tree.at(this.#tree.seekIndex(index)).value);
   }
 
   push(end: End, added: readonly Uint8Array[]): void {

@@ -1,7 +1,7 @@
 // Two binary encodings of sorted set scores: a plain double, and an order-preserving one for use in
 // tree keys.
 
-import { concatBytes } from "../../../base/bytes.js";
+import { copyBytes, pooledBytes, pooledCopy } from "../../../base/byte-pool.js";
 
 /** Bytes of a score, in both forms. */
 export const scoreOrderBytes = 8;
@@ -11,14 +11,17 @@ const view = new DataView(bytes.buffer);
 
 export function bytesOfScore(score: number): Uint8Array {
   view.setFloat64(0, score);
-  return bytes.slice();
+  return pooledCopy(bytes);
 }
 
 /** A member's key in the order of scores. Both zeros are one number there. */
 export function scoreOrder(score: number, member: Uint8Array): Uint8Array {
   view.setFloat64(0, score === 0 ? 0 : score);
   turn((bytes[0] ?? 0) >= 0x80);
-  return concatBytes([bytes, member]);
+  const key = pooledBytes(scoreOrderBytes + member.length);
+  copyBytes(key, 0, bytes);
+  copyBytes(key, scoreOrderBytes, member);
+  return key;
 }
 
 /** @param isOrdered whether they are the beginning of such a key */

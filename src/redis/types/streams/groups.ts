@@ -39,7 +39,7 @@ export type Pending = {
 function keyOf(kind: string, ...names: readonly string[]): Uint8Array {
   const writer = new Writer(64).raw(bytesOf(kind));
   for (const name of names) writer.u32(name.length).raw(bytesOf(name));
-  return writer.finish();
+  return writer.finishPooled();
 }
 
 /** The same with the last bit raised: behind all keys that begin so. */
@@ -85,7 +85,7 @@ export class Groups {
   put({ name, lastId, entriesRead }: Group): void {
     const writer = new Writer(32).raw(idBytes(lastId));
     writer.optional(entriesRead, (to, count) => to.varint(count));
-    put(this.#facts, keyOf("g", name), writer.finish());
+    put(this.#facts, keyOf("g", name), writer.finishPooled());
   }
 
   /** Removes a group with all it knows. */
@@ -112,7 +112,7 @@ export class Groups {
   putConsumer(group: string, { name, seenAt, activeAt, pending }: Consumer): void {
     const writer = new Writer(32).f64(seenAt).f64(activeAt).varint(pending);
     const before = this.#facts.size;
-    put(this.#facts, keyOf("c", group, name), writer.finish());
+    put(this.#facts, keyOf("c", group, name), writer.finishPooled());
     if (this.#facts.size > before) this.#stream.hasNewConsumer = true;
   }
 
@@ -163,7 +163,7 @@ export class Groups {
   /** Notes that an entry was given to a consumer. Its own counts are up to the caller. */
   putPending(group: string, { id, consumer, givenAt, times }: Pending): void {
     const writer = new Writer(64).f64(givenAt).varint(times).raw(bytesOf(consumer));
-    put(this.#pending, pendingKey(group, id), writer.finish());
+    put(this.#pending, pendingKey(group, id), writer.finishPooled());
   }
 
   /** An entry is done, or gone. Returns false when it was not pending. */

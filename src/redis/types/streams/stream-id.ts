@@ -1,6 +1,7 @@
 // Stream entry IDs: a 64-bit millisecond time and a 64-bit sequence number, held as one bigint so
 // that they compare and increment directly.
 
+import { copyBytes, pooledCopy } from "../../../base/byte-pool.js";
 import { bigintOf, CommandError, textOf } from "../args.js";
 
 export type StreamId = bigint;
@@ -24,17 +25,18 @@ export function idText(id: StreamId): string {
   return `${id >> bits}-${id & partMax}`;
 }
 
+const scratch = new Uint8Array(16);
+const view = new DataView(scratch.buffer);
+
 /** Sixteen bytes that are in the order of the ids. */
 export function idBytes(id: StreamId): Uint8Array {
-  const bytes = Buffer.alloc(16);
-  bytes.writeBigUInt64BE(id >> bits);
-  bytes.writeBigUInt64BE(id & partMax, 8);
-  return bytes;
+  view.setBigUint64(0, id >> bits);
+  view.setBigUint64(8, id);
+  return pooledCopy(scratch);
 }
 
 export function idIn(bytes: Uint8Array, at = 0): StreamId {
-  const { buffer, byteOffset } = bytes;
-  const view = new DataView(buffer, byteOffset + at, 16);
+  copyBytes(scratch, 0, bytes, at, at + 16);
   return idOf(view.getBigUint64(0), view.getBigUint64(8));
 }
 

@@ -2,6 +2,7 @@
 // groups.ts.
 
 import { Reader, Writer } from "../../../base/binary.js";
+import { pooledCopy } from "../../../base/byte-pool.js";
 import { bytesOf, CommandError } from "../args.js";
 import type { Range } from "../collection-access.js";
 import type { EntryTree } from "../paged/entry-tree.js";
@@ -69,7 +70,7 @@ export class Stream {
   finish(): void {
     const { lastId, maxDeletedId, entriesAdded } = this;
     const writer = new Writer(48).raw(idBytes(lastId)).raw(idBytes(maxDeletedId));
-    const value = writer.varint(entriesAdded).finish();
+    const value = writer.varint(entriesAdded).finishPooled();
     const facts = this.trees.at(treeOf.facts);
     const spot = facts.seek(factsKey);
     if (spot.isFound) facts.replace(spot, value);
@@ -90,7 +91,7 @@ export class Stream {
     const id = this.#newId(asked, wall);
     const writer = new Writer(256);
     for (const word of fields) writer.bytes(word);
-    this.#log.insert(this.#log.end(), idBytes(id), writer.finish());
+    this.#log.insert(this.#log.end(), idBytes(id), writer.finishPooled());
     this.lastId = id;
     this.entriesAdded++;
     return id;
@@ -164,7 +165,7 @@ export class Stream {
   trim({ keeps, isRough, limit }: Trim): number {
     const surplus = "length" in keeps ? this.length - keeps.length : this.#indexOf(keeps.from);
     const most = limit > 0 ? Math.min(surplus, limit) : surplus;
-    const count = isRough ? most - (most % blockEntries) : most;
+    const count = isRough && most < this.length ? most - (most % blockEntries) : most;
     if (count > 0) this.#log.remove(0, count);
     return Math.max(0, count);
   }
@@ -195,7 +196,7 @@ export class Stream {
 
 function fieldsIn(value: Uint8Array): Uint8Array[] {
   // What was read stays as it is when the page changes.
-  const reader = new Reader(value.slice());
+  const reader = new Reader(pooledCopy(value));
   const fields: Uint8Array[] = [];
   while (reader.remaining > 0) fields.push(reader.bytes());
   return fields;

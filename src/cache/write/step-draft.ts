@@ -1,0 +1,121 @@
+// The state of one key during an atomic operation (step): the stored item with the step's changes.
+// Fields are read from the store on demand, so that EXISTS or EXPIRE never copies a large value.
+// Hot path: bench:mix.
+
+import { pooledCopy } from "../../base/byte-pool.js";
+import type { GroupChange, PagesOf, rareFields } from "../../model/data-record.js";
+import type { Sequence, ShardTime } from "../../model/ids.js";
+import type { StepItem } from "../../model/step.js";
+import { none } from "../eviction/item-access.js";
+import { type Extras, noExtras } from "../item/item-extras.js";
+import type { Decision, Target } from "./decision.js";
+import type { DraftPages } from "./step-pages.js";
+
+export class Draft implements StepItem {
+  readonly key: Uint8Array;
+  /** The item before the step. */
+  readonly target: Target;
+  exists: boolean;
+  change: GroupChange["kind"] | undefined = undefined;
+  /** Whether the step has deleted the stored item, even if it has set another value since. */
+  hasDeleted = false;
+  /** The pages of the current value, once they were requested. */
+  pages: DraftPages | undefined = undefined;
+  /** The expiry by the shard's clock; 0 = never. */
+  expiry: ShardTime;
+  readonly #decision: Decision;
+  /** How far the step's clock is behind the shard's. */
+  readonly #behindMs: number;
+  #value: Uint8Array | undefined = undefined;
+  #extras: Extras | undefined = undefined;
+  /** The tags of a new item; undefined = the stored item keeps its tags, stamp and other fields. */
+  #newTags: readonly string[] | undefined = undefined;
+
+  constructor(decision: Decision, key: Uint8Array, behindMs: number) {
+    this.key = key;
+    this.target = decision.target(key);
+    const { live } = this.target;
+    this.exists = live !== none;
+    this.expiry = live === none ? (0 as ShardTime) : decision.state.items.expiresAt(live);
+    this.#decision = decision;
+    this.#behindMs = behindMs;
+  }
+
+  /** A copy, since it may become part of a record, and making room for that moves stored items. */
+  get value(): Uint8Array {
+    if (this.#value !== undefined) return this.#value;
+    const { items } = this.#decision.state;
+    items.locate(this.target.live);
+    const { source, start, length } = items;
+    // A large value has just been assembled from its pieces.
+    this.#value = length === source.length ? source : pooledCopy(source, start, start + length);
+    return this.#value;
+  }
+
+  get version(): Sequence {
+    if (this.change === "set") return 0 as Sequence;
+    return this.#decision.state.items.version(this.target.live);
+  }
+
+  get expiresAt(): ShardTime {
+    return (this.expiry === 0 ? 0 : this.expiry - this.#behindMs) as ShardTime;
+  }
+
+  get bytes(): number {
+    return this.change === "set" ? 0 : this.#decision.state.items.bytes(this.target.live);
+  }
+
+  get frequency(): number {
+    const { live } = this.target;
+    return live === none || this.hasDeleted ? 0 : this.#decision.namespace.order.frequency(live);
+  }
+
+  /** The pages of the stored value, unless the step has replaced it. */
+  get storedPages(): PagesOf | undefined {
+    return this.exists && this.change !== "set" ? this.#storedExtras().kept.pages : undefined;
+  }
+
+  /** @param newTags undefined = the current item is modified, not replaced */
+  set(value: Uint8Array, newTags: readonly string[] | undefined): void {
+    this.#value = value;
+    this.#newTags = newTags ?? this.#newTags;
+    this.exists = true;
+    this.change = "set";
+  }
+
+  delete(): void {
+    this.exists = false;
+    this.pages = undefined;
+    this.change = "delete";
+    this.hasDeleted = this.target.live !== none;
+  }
+
+  /** Its entry in the step's record; undefined = it was only read. */
+  toChange(insync: boolean): GroupChange | undefined {
+    const { key, change: kind, expiry: expiresAt } = this;
+    if (kind === undefined) return undefined;
+    if (kind === "delete") return { kind, key };
+    if (kind === "touch") return { kind, key, expiresAt };
+    const { state, namespace, last } = this.#decision;
+    const isNew = this.#newTags !== undefined;
+    const { tags, kept } = isNew ? noExtras : this.#storedExtras();
+    return {
+      kind,
+      key,
+      value: this.value,
+      stamp: isNew ? last : state.items.stamp(this.target.live),
+      expiresAt,
+      tags: this.#newTags ?? tags,
+      graceMs: isNew ? namespace.config.ttlGraceMs : kept.graceMs,
+      sourceVersion: kept.sourceVersion,
+      insync,
+      pages: this.pages?.state(),
+      // A new rare field fails to compile until it is named here.
+    } satisfies Record<keyof typeof rareFields.usual | "kind" | "key" | "value" | "stamp", unknown>;
+  }
+
+  #storedExtras(): Extras {
+    this.#extras ??= this.#decision.state.items.extras(this.target.live);
+    return this.#extras;
+  }
+}

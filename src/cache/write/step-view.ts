@@ -1,0 +1,274 @@
+// The items of one slot as an atomic operation (step) sees them. Changes go to drafts, so a step
+// that fails has no effect (PROTOCOL §16). Hot path: bench:mix.
+
+import { bytesEqual, byteText, utf8Length } from "../../base/bytes.js";
+import { demand } from "../../model/argument-check.js";
+import { CacheError } from "../../model/cache-error.js";
+import type { GroupChange, PageChange, PagesOf } from "../../model/data-record.js";
+import type { StepRequest, TtlChoice } from "../../model/data-request.js";
+import type { Sequence, ShardTime, Slot } from "../../model/ids.js";
+import { limits } from "../../model/limits.js";
+import { pagesId } from "../../model/page-key.js";
+import { slotOf } from "../../model/slot.js";
+import type { StepItem, StepItems, StepPages, StepWait, StepWrite } from "../../model/step.js";
+import { none } from "../eviction/item-access.js";
+import { viewOf } from "../page-edits.js";
+import { type Decision, stillDirty, type Target } from "./decision.js";
+import { checkItemTags, checkKey, checkTtl, checkValue } from "./request-check.js";
+import { Draft } from "./step-draft.js";
+import { DraftPages, tooManyPages, type WrittenPage } from "./step-pages.js";
+
+/** The cluster version that introduced pages. */
+const pagesSince = 3;
+/** Up to this many drafts, comparing keys is faster than a Map. */
+const unindexedMax = 8;
+
+/** The items of one slot, with the changes that the step has made so far. */
+export class StepView implements StepItems {
+  readonly namespace: StepItems["namespace"];
+  readonly key: Uint8Array;
+  readonly now: ShardTime;
+  readonly last: Sequence;
+  /** The greatest sequence that the step has read; see {@link ReadResult}. */
+  reveals = 0 as Sequence;
+  /** The greatest sequence that it has read, acknowledged or not. */
+  newest = 0 as Sequence;
+  /** Whether a key that it read was not there. */
+  hasMissed = false;
+  awaits: StepWait | undefined;
+  readonly hasWaited: boolean;
+  readonly #decision: Decision;
+  readonly #request: StepRequest;
+  readonly #slot: Slot;
+  /** Values may contain times. So after a merge, steps go on by the clock that their slot had. */
+  readonly #behindMs: number;
+  #drafts: Draft[] = [];
+  #byKey: Map<string, Draft> | undefined;
+  #lastUsed: Draft | undefined;
+  #bytes = 0;
+  #keysMax: number = limits.stepChangesMax;
+  /** How many items were given new pages. */
+  #paged = 0;
+
+  constructor(decision: Decision, request: StepRequest) {
+    const { namespace, now, last } = decision;
+    this.#decision = decision;
+    this.#request = request;
+    this.#slot = slotOf(request.key);
+    this.namespace = { name: request.namespace, config: namespace.config };
+    this.key = request.key;
+    this.last = last;
+    this.hasWaited = (request.waitedMs ?? 0) > 0;
+    // ⚑ steps-keep-their-clock
+    this.#behindMs = decision.state.past.behindMs(this.#slot);
+    this.now = (now - this.#behindMs) as ShardTime;
+  }
+
+  get(key: Uint8Array): StepItem | undefined {
+    const draft = this.#draftOf(key);
+    return draft.exists ? draft : undefined;
+  }
+
+  get hasPages(): boolean {
+    return this.#decision.state.rules.clusterVersion >= pagesSince;
+  }
+
+  pages(key: Uint8Array): StepPages | undefined {
+    const draft = this.#draftOf(key);
+    const stored = draft.pages === undefined ? draft.storedPages : undefined;
+    if (stored !== undefined) draft.pages = this.#pagesOf(stored);
+    return draft.pages;
+  }
+
+  newPages(): StepPages {
+    const id = pagesId(this.#slot, this.last, this.#paged++);
+    return this.#pagesOf({ id, footprint: 0 });
+  }
+
+  set(key: Uint8Array, value: Uint8Array, { ttl, tags, pages }: StepWrite): void {
+    const draft = this.#draftForWrite(key);
+    const distinct = tags.length < 2 ? tags : [...new Set(tags)];
+    demand(checkValue(value) ?? checkItemTags(distinct));
+    // A value that the step replaces again is not in its record.
+    this.#count(value.length - (draft.change === "set" ? draft.value.length : 0));
+    const isKept = ttl === "keep" && draft.exists;
+    if (!isKept) draft.expiry = this.#expiryOf(draft, ttl === "keep" ? "default" : ttl);
+    draft.set(value, isKept ? undefined : distinct);
+    draft.pages = pages as DraftPages | undefined;
+  }
+
+  delete(key: Uint8Array): boolean {
+    const draft = this.#draftForWrite(key);
+    const existed = draft.exists;
+    draft.delete();
+    return existed;
+  }
+
+  expire(key: Uint8Array, ttl: TtlChoice): boolean {
+    const draft = this.#draftForWrite(key);
+    if (!draft.exists) return false;
+    draft.expiry = this.#expiryOf(draft, ttl);
+    draft.change ??= "touch";
+    return true;
+  }
+
+  discard(): void {
+    this.#drafts = [];
+    this.#byKey = undefined;
+    this.#lastUsed = undefined;
+    this.#bytes = 0;
+    this.#paged = 0;
+    this.awaits = undefined;
+  }
+
+  allowManyKeys(): void {
+    // Older nodes would not read its record.
+    if (this.hasPages) this.#keysMax = limits.longStepChangesMax;
+  }
+
+  wait(wait: StepWait): void {
+    this.awaits = wait;
+  }
+
+  awaitCopies(): void {
+    this.#reveal(this.last);
+  }
+
+  /** Whether the step is answered only when all in-sync copies have it. */
+  needsCopies(): boolean {
+    return this.#drafts.some(({ change, target, hasDeleted }) => {
+      if (change === undefined) return false;
+      const replaces = change === "set" && target.live !== none;
+      return change === "delete" || hasDeleted || this.#decision.isInsync(replaces);
+    });
+  }
+
+  /** The changes of the step, each key once. */
+  changes(insync: boolean): GroupChange[] {
+    const changes: GroupChange[] = [];
+    for (const draft of this.#drafts) {
+      const change = draft.toChange(insync);
+      if (change !== undefined) changes.push(change);
+    }
+    return changes;
+  }
+
+  /** The changes of the pages that belong to written items. */
+  pageChanges(): WrittenPage[] {
+    const written: WrittenPage[] = [];
+    for (const { change, pages } of this.#drafts) {
+      if (change !== "set" || pages === undefined) continue;
+      for (const one of pages.changes()) {
+        written.push(one);
+        this.#count(sizeOf(one.change));
+      }
+    }
+    // No copy could read a record with more.
+    if (written.length > limits.stepPagesMax) throw tooManyPages();
+    return written;
+  }
+
+  /** Tags are in the record too, and a record that fits no message would block every replica. */
+  demandRoomForTags(changes: readonly GroupChange[]): void {
+    let bytes = this.#bytes;
+    for (const change of changes) {
+      if (change.kind === "set") for (const tag of change.tags) bytes += utf8Length(tag);
+    }
+    if (bytes <= limits.taggedStepBytesMax) return;
+    const text = `an atomic operation writes at most ${limits.taggedStepBytesMax} bytes with tags`;
+    throw new CacheError("ITEM_TOO_LARGE", text);
+  }
+
+  /** Counts bytes that the step writes. */
+  #count(bytes: number): void {
+    this.#bytes += bytes;
+    if (this.#bytes <= limits.stepBytesMax) return;
+    throw new CacheError(
+      "ITEM_TOO_LARGE",
+      `an atomic operation writes at most ${limits.stepBytesMax} bytes`,
+    );
+  }
+
+  #pagesOf(pages: PagesOf): DraftPages {
+    const { state, namespace } = this.#decision;
+    return new DraftPages(pages, (key) => {
+      const page = state.find(namespace, key);
+      return page === none ? undefined : viewOf(state, page);
+    });
+  }
+
+  #draftForWrite(key: Uint8Array): Draft {
+    if (this.#request.isRead)
+      throw new CacheError("INVALID_ARGUMENT", "cannot write in a read-only operation");
+    const draft = this.#draftOf(key);
+    if (this.#decision.state.dirty.has(this.#decision.namespace.id, key)) {
+      throw new CacheError("ORIGIN_BUSY", stillDirty);
+    }
+    if (draft.change === undefined) this.#count(key.length);
+    if (this.#drafts.length <= this.#keysMax) return draft;
+    throw new CacheError(
+      "ITEM_TOO_LARGE",
+      `an atomic operation uses at most ${this.#keysMax} keys`,
+    );
+  }
+
+  #draftOf(key: Uint8Array): Draft {
+    if (this.#lastUsed?.key === key) return this.#lastUsed;
+    const known =
+      this.#byKey === undefined
+        ? this.#drafts.find((draft) => bytesEqual(draft.key, key))
+        : this.#byKey.get(byteText(key));
+    this.#lastUsed = known ?? this.#add(key);
+    return this.#lastUsed;
+  }
+
+  #add(key: Uint8Array): Draft {
+    demand(checkKey(key));
+    if (key !== this.key && slotOf(key) !== this.#slot) {
+      throw new CacheError(
+        "INVALID_ARGUMENT",
+        "all keys of an atomic operation must be in one slot",
+      );
+    }
+    const draft = new Draft(this.#decision, key, this.#behindMs);
+    this.#noteRead(draft.target);
+    this.#byKey?.set(byteText(key), draft);
+    if (this.#drafts.push(draft) > unindexedMax) {
+      this.#byKey ??= new Map(this.#drafts.map((one) => [byteText(one.key), one]));
+    }
+    return draft;
+  }
+
+  #noteRead(target: Target): void {
+    const { state, namespace, now } = this.#decision;
+    const { live, hash } = target;
+    if (live === none) {
+      this.#reveal(this.#decision.revealedByMiss(target));
+      this.hasMissed = true;
+      namespace.countMiss(hash, now);
+      return;
+    }
+    namespace.countHit(live, hash, now);
+    const version = state.items.version(live);
+    if (state.items.insync(live)) this.#reveal(version);
+    else if (version > this.newest) this.newest = version;
+  }
+
+  #reveal(sequence: Sequence): void {
+    if (sequence > this.reveals) this.reveals = sequence;
+    if (sequence > this.newest) this.newest = sequence;
+  }
+
+  #expiryOf({ target }: Draft, ttl: TtlChoice): ShardTime {
+    demand(checkTtl(ttl));
+    // A caller that names a time means it.
+    return this.#decision.expiry(target, ttl, ttl === "default" ? undefined : 0);
+  }
+}
+
+function sizeOf(change: PageChange): number {
+  const { key } = change;
+  if (change.kind === "remove") return key.length;
+  if (change.kind === "write") return key.length + change.value.length;
+  return change.edits.reduce((sum, { added }) => sum + added.length, key.length);
+}

@@ -1,0 +1,200 @@
+// Executes atomic operations (steps) on a shard's primary. Commands from pipelines, transactions,
+// scripts and other nodes all run through {@link Step.run}. Hot path: bench:mix.
+
+import { emptyBytes } from "../base/bytes.js";
+import type { Random } from "../base/random.js";
+import { coordinate, isCoordination } from "../model/coordination/coordinate.js";
+import { payloadBytes } from "../model/data-request.js";
+import type { StepItem, StepItems, StepProgram } from "../model/step.js";
+import { errorReply, type Reply } from "../resp/reply.js";
+import { encodeReplies, type RespVersion } from "../resp/reply-writer.js";
+import { keysOf, malformed } from "./commands/command.js";
+import { itemCommand } from "./commands/item-commands.js";
+import { eventsOf, type KeyEvent } from "./key-events.js";
+import { ScriptBudget, type ScriptClock } from "./lua/budget.js";
+import { runPipeline } from "./pipeline-step.js";
+import { PrefixedItems } from "./prefixed-items.js";
+import {
+  ElsewhereError,
+  type Refusal,
+  runScriptAt,
+  ScriptFailure,
+  type ScriptHost,
+  type ScriptMessage,
+  unknownInScript,
+} from "./step-scripts.js";
+import { PreparedCall, type StepCall, type StepResult } from "./steps.js";
+import { type Args, CommandError, integerOf, textOf } from "./types/args.js";
+import { Items } from "./types/items.js";
+
+/** Everything from outside that steps depend on, so that a simulation can repeat them. */
+export type StepWorld = {
+  /** `wall` is for times that clients give as dates. */
+  readonly clock: ScriptClock & { wall(): number };
+  readonly random: Random;
+  readonly refusal: Refusal;
+};
+
+/** The program of all nodes: Redis commands and scripts, locks and rate limits. */
+export function createStepProgram(world: StepWorld): StepProgram {
+  const execute = (call: PreparedCall, view: StepItems): Uint8Array =>
+    call.encodeResult(new Step(world, call.step, view).execute());
+  return (payload, view) => {
+    if (payload instanceof PreparedCall) return execute(payload, view);
+    const bytes = payloadBytes(payload);
+    return isCoordination(bytes)
+      ? coordinate(bytes, view)
+      : execute(PreparedCall.decode(bytes), view);
+  };
+}
+
+/** A running step, and what it reports once it has succeeded. */
+class Step implements ScriptHost {
+  items: Items;
+  messages: ScriptMessage[] = [];
+  #events: KeyEvent[] = [];
+  #budget: ScriptBudget | undefined;
+  #failures: Map<number, Reply> | undefined;
+  readonly #world: StepWorld;
+  readonly #call: StepCall;
+  readonly #view: StepItems;
+
+  constructor(world: StepWorld, call: StepCall, view: StepItems) {
+    const { tag = emptyBytes } = call;
+    if (tag.length > 0) view.allowManyKeys();
+    this.#world = world;
+    this.#call = call;
+    this.#view = tag.length > 0 ? new PrefixedItems(view, tag) : view;
+    this.items = this.#open(world.clock.wall());
+  }
+
+  get version(): RespVersion {
+    return this.#call.version;
+  }
+
+  get refusal(): Refusal {
+    return this.#world.refusal;
+  }
+
+  get budget(): ScriptBudget {
+    this.#budget ??= new ScriptBudget(this.#world.clock, this.#call.longMs);
+    return this.#budget;
+  }
+
+  get failures(): Map<number, Reply> {
+    this.#failures ??= new Map();
+    return this.#failures;
+  }
+
+  execute(): StepResult {
+    const { watched, work, version, isKept } = this.#call;
+    const { items } = this;
+    const isAborted = watched.some(({ key, mark }) => markOf(items.item(key)) !== mark);
+    let replies: Reply[] = [];
+    let elsewhere: Uint8Array | undefined;
+    try {
+      if (!isAborted) replies = repliesOf(this, work);
+    } catch (error) {
+      if (error instanceof ScriptFailure) return this.#restart();
+      if (!(error instanceof ElsewhereError)) throw error;
+      elsewhere = error.key;
+    }
+    return {
+      isAborted,
+      replies: encodeReplies(replies, version),
+      isChanged: items.isChanged,
+      seen: isKept ? items.seen() : [],
+      elsewhere,
+      messages: elsewhere === undefined ? this.messages : [],
+      events: this.#events,
+    };
+  }
+
+  /** Runs one command. If its reply is an error, it has changed nothing. */
+  run(words: Args): Reply {
+    const command = itemCommand(words[0]);
+    if (command === undefined) return errorReply(unknownInScript);
+    const wrong = malformed(command, words);
+    if (wrong !== undefined) return errorReply(wrong);
+    const { items } = this;
+    let reply: Reply;
+    try {
+      reply = command.run(items, words);
+    } catch (error) {
+      if (!(error instanceof CommandError)) throw error;
+      reply = errorReply(error.message);
+    }
+    const isTracked = this.#call.isKept && command.writes !== true;
+    const changed = items.ran(isTracked ? keysOf(command, words) : undefined);
+    if (changed !== undefined) {
+      for (const event of eventsOf(items, command, words, changed)) this.#events.push(event);
+    }
+    return reply;
+  }
+
+  #restart(): StepResult {
+    // ⚑ failed-script-is-undone
+    this.#view.discard();
+    this.items = this.#open(this.items.wall);
+    this.messages = [];
+    this.#events = [];
+    return this.execute();
+  }
+
+  #open(wall: number): Items {
+    const { isKept: isWatched, isAnnounced = false, elementsMax = 100_000 } = this.#call;
+    const isTogether = this.#view instanceof PrefixedItems;
+    const { random } = this.#world;
+    return new Items(this.#view, wall, { isWatched, isTogether, isAnnounced, elementsMax, random });
+  }
+}
+
+function repliesOf(step: Step, work: StepCall["work"]): Reply[] {
+  const { items } = step;
+  switch (work.kind) {
+    case "commands":
+      return work.commands.map((one) => step.run(one));
+    case "marks":
+      return work.keys.map((key) => markOf(items.item(key)));
+    case "part": {
+      const { from, most } = work;
+      items.window = from < 0 ? undefined : { from, most, total: 0, count: 0 };
+      const reply = step.run(work.command);
+      const { total, count } = items.window ?? { total: 0, count: 0 };
+      // Only a read in several parts compares marks.
+      const isWhole = from <= 0 && count === total;
+      const mark = isWhole ? "" : markOf(items.item(work.command[1] ?? emptyBytes));
+      return [reply, `${total}`, `${count}`, mark];
+    }
+    case "script":
+      return [runScriptAt(step, work, 0)];
+    case "mixed":
+      return runMixed(step, work);
+    case "copies":
+      items.awaitCopies();
+      return [];
+    case "pipeline":
+      return runPipeline(step, work.commands, (one) => step.run(one));
+  }
+}
+
+function runMixed(
+  step: Step,
+  { commands, scripts }: Extract<StepCall["work"], { kind: "mixed" }>,
+): Reply[] {
+  return commands.map((one, at) => {
+    const [name = emptyBytes, hash = emptyBytes, count, ...rest] = one;
+    const script = textOf(name).toLowerCase().startsWith("evalsha")
+      ? scripts.find(({ sha }) => sha === textOf(hash))
+      : undefined;
+    if (script === undefined) return step.run(one);
+    const keys = rest.splice(0, integerOf(count));
+    const isRead = textOf(name).toLowerCase() === "evalsha_ro";
+    const home = keys[0] ?? emptyBytes;
+    return runScriptAt(step, { ...script, keys, args: rest, isRead, home }, at);
+  });
+}
+
+function markOf(item: StepItem | undefined): string {
+  return item === undefined ? "" : `${item.version}.${item.expiresAt}`;
+}

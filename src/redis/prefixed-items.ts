@@ -1,0 +1,84 @@
+// The items of a single-slot namespace under the keys that clients use. Stored keys begin with the
+// namespace's hash tag (model/one-slot.ts).
+
+import { copyBytes, pooledBytes } from "../base/byte-pool.js";
+import { emptyBytes } from "../base/bytes.js";
+import type { TtlChoice } from "../model/data-request.js";
+import type { StepItem, StepItems, StepPages, StepWait, StepWrite } from "../model/step.js";
+
+export class PrefixedItems implements StepItems {
+  readonly namespace: StepItems["namespace"];
+  readonly now: StepItems["now"];
+  readonly last: StepItems["last"];
+  readonly hasPages: boolean;
+  readonly hasWaited: boolean;
+  readonly #items: StepItems;
+  readonly #tag: Uint8Array;
+  /** A command uses the same key several times. */
+  #lastKey: Uint8Array | undefined;
+  #lastStored = emptyBytes;
+
+  constructor(items: StepItems, tag: Uint8Array) {
+    this.namespace = items.namespace;
+    this.now = items.now;
+    this.last = items.last;
+    this.hasPages = items.hasPages;
+    this.hasWaited = items.hasWaited;
+    this.#items = items;
+    this.#tag = tag;
+  }
+
+  get key(): Uint8Array {
+    return this.#items.key.subarray(this.#tag.length);
+  }
+
+  get(key: Uint8Array): StepItem | undefined {
+    return this.#items.get(this.#stored(key));
+  }
+
+  set(key: Uint8Array, value: Uint8Array, how: StepWrite): void {
+    this.#items.set(this.#stored(key), value, how);
+  }
+
+  delete(key: Uint8Array): boolean {
+    return this.#items.delete(this.#stored(key));
+  }
+
+  expire(key: Uint8Array, ttl: TtlChoice): boolean {
+    return this.#items.expire(this.#stored(key), ttl);
+  }
+
+  pages(key: Uint8Array): StepPages | undefined {
+    return this.#items.pages(this.#stored(key));
+  }
+
+  newPages(): StepPages {
+    return this.#items.newPages();
+  }
+
+  wait(wait: StepWait): void {
+    this.#items.wait({ ...wait, keys: wait.keys.map((key) => this.#stored(key)) });
+  }
+
+  discard(): void {
+    this.#items.discard();
+  }
+
+  allowManyKeys(): void {
+    this.#items.allowManyKeys();
+  }
+
+  awaitCopies(): void {
+    this.#items.awaitCopies();
+  }
+
+  #stored(key: Uint8Array): Uint8Array {
+    if (key === this.#lastKey) return this.#lastStored;
+    const stored = pooledBytes(this.#tag.length + key.length);
+    copyBytes(stored, 0, this.#tag);
+    copyBytes(stored, this.#tag.length, key);
+    this.#lastKey = key;
+    this.#lastStored = stored;
+    return stored;
+  }
+}
