@@ -149,6 +149,7 @@ async function bundleNode(target) {
   const zod = createRequire(join(root, "package.json")).resolve("zod/package.json");
   cpSync(join(dirname(zod), "LICENSE"), join(dirname(program), "ZOD-LICENSE.txt"));
   await bundleInPlace(program, isPackage);
+  await bundleInPlace(join(dirname(program), "step-program.js"), isPackage);
 }
 
 async function bundleInPlace(file, external) {

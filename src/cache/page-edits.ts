@@ -31,9 +31,7 @@ export function pagesWritten(
     const page = state.find(namespace, key);
     // This copy is still being filled, and gets the page as it is after this record.
     if (page === none) continue;
-    const stored = viewOf(state, page);
-    let value = stored;
-    for (const edit of change.edits) value = edited(value, edit, value !== stored);
+    const value = edited(viewOf(state, page), change.edits, false, pageBuffer);
     written.push({ key, item: pageItem(value, sequence), present: page });
   }
   return written;
@@ -50,29 +48,44 @@ export function viewOf({ items }: ShardState, page: Handle): Uint8Array {
 const pageBuffers = new ArrayBuffer(256 * 1024);
 let pageBuffersUsed = 0;
 
-/** Invalidates all results of {@link edited}. Call it before a step is evaluated or applied. */
+/** Invalidates all page buffers. Call it before a step is evaluated or applied. */
 export function reusePageBuffers(): void {
   pageBuffersUsed = 0;
 }
 
-function pageBuffer(length: number): Uint8Array {
+/** Memory with any contents, valid until {@link reusePageBuffers}. */
+export function pageBuffer(length: number): Uint8Array {
   if (pageBuffersUsed + length > pageBuffers.byteLength) return pooledBytes(length);
   pageBuffersUsed += length;
   return new Uint8Array(pageBuffers, pageBuffersUsed - length, length);
 }
 
 /**
- * A page after an edit, valid until {@link reusePageBuffers}.
+ * A page after these edits, in order.
  * @param isOwn whether the given bytes may be overwritten
  */
-export function edited(page: Uint8Array, edit: PageEdit, isOwn: boolean): Uint8Array {
-  const { at, removed, added } = edit;
-  const growth = added.length - removed;
-  const next = growth === 0 && isOwn ? page : pageBuffer(page.length + growth);
-  if (growth !== 0) {
-    copyBytes(next, 0, page, 0, at);
-    copyBytes(next, at + added.length, page, at + removed);
-  } else if (next !== page) next.set(page);
-  copyBytes(next, at, added);
-  return next;
+export function edited(
+  page: Uint8Array,
+  edits: readonly PageEdit[],
+  isOwn: boolean,
+  allocate: (length: number) => Uint8Array,
+): Uint8Array {
+  let { length } = page;
+  let peak = length;
+  let isInPlace = isOwn;
+  for (const { removed, added } of edits) {
+    length += added.length - removed;
+    peak = Math.max(peak, length);
+    // Callers may hold views of other entries, which must not move.
+    isInPlace &&= added.length === removed;
+  }
+  const next = isInPlace ? page : allocate(peak);
+  if (!isInPlace) next.set(page);
+  let end = page.length;
+  for (const { at, removed, added } of edits) {
+    if (added.length !== removed) next.copyWithin(at + added.length, at + removed, end);
+    copyBytes(next, at, added);
+    end += added.length - removed;
+  }
+  return length === peak ? next : next.subarray(0, length);
 }

@@ -10,6 +10,7 @@ import type { LogStore, StoredLog } from "../ports/log-store.js";
 import type { Logger } from "../ports/logger.js";
 import type { Metrics } from "../ports/metrics.js";
 import type { PeerTransport } from "../ports/peer-transport.js";
+import type { StepRunner } from "../ports/step-runner.js";
 import type { Timers } from "../ports/timers.js";
 import type { RaftConfig } from "../raft/config.js";
 import type { CompactionPolicy } from "./raft/raft-driver.js";
@@ -22,6 +23,7 @@ export type NodePorts = {
   readonly logger: Logger;
   readonly metrics: Metrics;
   readonly identity: Identity;
+  readonly stepRunner: StepRunner;
   /** Where copies outlive the process; absent = they do not. */
   readonly checkpoints?: Checkpoints;
 };

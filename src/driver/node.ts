@@ -347,9 +347,10 @@ export class NodeDriver {
     return [...this.copies()].filter((copy) => copy.mayServe()).map((copy) => copy.shard);
   }
 
-  /** Grows whenever a write here has to wait for room. */
+  /** Grows whenever a request here waits before it takes effect. */
   get writesInWait(): number {
-    return this.#process?.shards.room.waits.begun ?? 0;
+    const shards = this.#process?.shards;
+    return shards === undefined ? 0 : shards.room.waits.begun + shards.longSteps.begun;
   }
 
   holdsLease(): boolean {

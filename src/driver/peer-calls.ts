@@ -62,6 +62,7 @@ const methods = [
   "end-load",
   "door-rows-4",
   "data-4",
+  "ordered",
 ] as const;
 export type CallMethod = (typeof methods)[number];
 

@@ -54,6 +54,7 @@ export function openProcess(member: Member, node: ProcessSurroundings): Register
     loadEnds,
     self: member,
     engine: options.engine,
+    stepRunner: options.ports.stepRunner,
     memoryBytes: options.memoryBytes,
     trustsOutages: options.trustsOutages === true,
     hotKeys,

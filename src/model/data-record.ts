@@ -159,7 +159,7 @@ const change = union({
 const pageEdit = struct({ at: counter(), removed: counter(), added: bytes });
 export type PageEdit = ValueOf<typeof pageEdit>;
 
-const pageChange = union({
+export const pageChange = union({
   write: struct({ key: itemKey, value: itemValue }),
   /** One after the other. On a copy that is still being filled, the page may be missing. */
   edit: struct({ key: itemKey, edits: list(pageEdit) }),

@@ -34,19 +34,10 @@ import {
 } from "./ids.js";
 import { limits } from "./limits.js";
 import type { ReadMode, WriteConcern } from "./namespace-config.js";
+import { payloadBytes, type StepPayload, type StepProgram } from "./step.js";
 
 /** How long an item lives: milliseconds, without end, or the namespace's default. */
 export type TtlChoice = number | "none" | "default";
-
-/**
- * The call of a step: bytes, or an object from a listener of this process, which is encoded only
- * if the request is sent to another node. Its `length` estimates the encoded size.
- */
-export type StepPayload = Uint8Array | { readonly length: number; encode(): Uint8Array };
-
-export function payloadBytes(payload: StepPayload): Uint8Array {
-  return payload instanceof Uint8Array ? payload : payload.encode();
-}
 
 const stepPayload = sentAs<StepPayload, Uint8Array>(bytes, {
   to: payloadBytes,
@@ -239,6 +230,8 @@ export const dataRequest = union({
     ...item,
     /** For the program, which every node has. `key` only names the slot. */
     call: stepPayload,
+    /** Replaces the node's program. A primary uses it to read and commit for a long operation. */
+    program: unsent<StepProgram>(),
     /** Whether it may only read. Then copies may answer, as for a `get`. */
     isRead: flag,
     ...asWritten,

@@ -178,6 +178,8 @@ export const limits = {
   ownerWaitOfLoadsMs: 3000,
   /** Milliseconds for a request without a deadline. */
   defaultDeadlineMs: 5000,
+  /** Milliseconds for a Redis request that is a long operation, or waits for one. */
+  longDeadlineMs: 30_000,
   /** Admin requests whose results are remembered for retries. */
   adminRequestsMax: 10_000,
   /** Rows of the failover history kept in the control state. */

@@ -1,9 +1,19 @@
 // The interface of a program that runs as an atomic operation (a step): it reads and writes the
 // items of one slot on the shard's primary (PROTOCOL §16). The node's composition root supplies it.
 
-import type { StepPayload, TtlChoice } from "./data-request.js";
+import type { PageEdit } from "./data-record.js";
 import type { Sequence, ShardTime } from "./ids.js";
-import type { NamespaceConfig } from "./namespace-config.js";
+import type { NamespaceConfig, StoredConfig } from "./namespace-config.js";
+
+/**
+ * The call of a step: bytes, or an object from a listener of this process, which is encoded only
+ * if the request is sent to another node. Its `length` estimates the encoded size.
+ */
+export type StepPayload = Uint8Array | { readonly length: number; encode(): Uint8Array };
+
+export function payloadBytes(payload: StepPayload): Uint8Array {
+  return payload instanceof Uint8Array ? payload : payload.encode();
+}
 
 /** An item as a step sees it, including changes that the step makes after getting it. */
 export type StepItem = {
@@ -18,6 +28,9 @@ export type StepItem = {
   /** How often it was recently requested, 0 to 15. */
   readonly frequency: number;
 };
+
+/** Milliseconds, no expiry, or the default of the namespace. */
+type TtlChoice = number | "none" | "default";
 
 /** How to write an item in a step. */
 export type StepWrite = {
@@ -56,6 +69,8 @@ export type StepPages = {
   write(page: number, bytes: Uint8Array): void;
   /** Replaces so many bytes of a page from a place on by others. Copies are sent only these. */
   edit(page: number, at: number, removed: number, added: Uint8Array): void;
+  /** Applies several edits in order. */
+  patch(page: number, edits: readonly PageEdit[]): void;
   remove(page: number): void;
 };
 
@@ -86,7 +101,9 @@ export type PlainItems = {
 
 /** The same with the pages of large values, for steps that may wait. */
 export type StepItems = PlainItems & {
-  readonly namespace: { readonly config: Pick<NamespaceConfig, "maxItemBytes"> };
+  readonly namespace: { readonly config: StoredConfig };
+  /** Whether the program may throw `exceedsSlice` to be run in the background. */
+  readonly mayDefer: boolean;
   /** Whether all nodes know pages. */
   readonly hasPages: boolean;
   /** The pages of the present item; undefined = it has none. */

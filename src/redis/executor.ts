@@ -4,14 +4,13 @@
 import { emptyBytes } from "../base/bytes.js";
 import type { Random } from "../base/random.js";
 import { coordinate, isCoordination } from "../model/coordination/coordinate.js";
-import { payloadBytes } from "../model/data-request.js";
-import type { StepItem, StepItems, StepProgram } from "../model/step.js";
+import { payloadBytes, type StepItem, type StepItems, type StepProgram } from "../model/step.js";
 import { errorReply, type Reply } from "../resp/reply.js";
 import { encodeReplies, type RespVersion } from "../resp/reply-writer.js";
 import { keysOf, malformed } from "./commands/command.js";
 import { itemCommand } from "./commands/item-commands.js";
 import { eventsOf, type KeyEvent } from "./key-events.js";
-import { ScriptBudget, type ScriptClock } from "./lua/budget.js";
+import { backgroundScriptMs, ScriptBudget, type ScriptClock } from "./lua/budget.js";
 import { runPipeline } from "./pipeline-step.js";
 import { PrefixedItems } from "./prefixed-items.js";
 import {
@@ -33,6 +32,11 @@ export type StepWorld = {
   readonly clock: ScriptClock & { wall(): number };
   readonly random: Random;
   readonly refusal: Refusal;
+  /**
+   * Where the program runs: on a main thread, which defers steps of more than `slice` elements, or
+   * in the background. Absent = there is no background thread.
+   */
+  readonly thread?: { readonly slice: number } | "background";
 };
 
 /** The program of all nodes: Redis commands and scripts, locks and rate limits. */
@@ -55,6 +59,8 @@ class Step implements ScriptHost {
   #events: KeyEvent[] = [];
   #budget: ScriptBudget | undefined;
   #failures: Map<number, Reply> | undefined;
+  /** Elements that it may process before it is deferred; undefined = it cannot be deferred. */
+  readonly slice: number | undefined;
   readonly #world: StepWorld;
   readonly #call: StepCall;
   readonly #view: StepItems;
@@ -62,6 +68,7 @@ class Step implements ScriptHost {
   constructor(world: StepWorld, call: StepCall, view: StepItems) {
     const { tag = emptyBytes } = call;
     if (tag.length > 0) view.allowManyKeys();
+    this.slice = view.mayDefer && world.thread !== "background" ? world.thread?.slice : undefined;
     this.#world = world;
     this.#call = call;
     this.#view = tag.length > 0 ? new PrefixedItems(view, tag) : view;
@@ -77,7 +84,9 @@ class Step implements ScriptHost {
   }
 
   get budget(): ScriptBudget {
-    this.#budget ??= new ScriptBudget(this.#world.clock, this.#call.longMs);
+    const { clock, thread } = this.#world;
+    const longMs = thread === "background" ? backgroundScriptMs : this.#call.longMs;
+    this.#budget ??= new ScriptBudget(clock, this.slice === undefined ? longMs : "slice");
     return this.#budget;
   }
 
@@ -117,6 +126,7 @@ class Step implements ScriptHost {
     const wrong = malformed(command, words);
     if (wrong !== undefined) return errorReply(wrong);
     const { items } = this;
+    items.work.charge(words.length / 2);
     let reply: Reply;
     try {
       reply = command.run(items, words);
@@ -145,7 +155,14 @@ class Step implements ScriptHost {
     const { isKept: isWatched, isAnnounced = false, elementsMax = 100_000 } = this.#call;
     const isTogether = this.#view instanceof PrefixedItems;
     const { random } = this.#world;
-    return new Items(this.#view, wall, { isWatched, isTogether, isAnnounced, elementsMax, random });
+    return new Items(this.#view, wall, {
+      isWatched,
+      isTogether,
+      isAnnounced,
+      elementsMax,
+      random,
+      slice: this.slice,
+    });
   }
 }
 
@@ -167,6 +184,7 @@ function repliesOf(step: Step, work: StepCall["work"]): Reply[] {
       return [reply, `${total}`, `${count}`, mark];
     }
     case "script":
+      items.work.charge((work.keys.length + work.args.length) / 8);
       return [runScriptAt(step, work, 0)];
     case "mixed":
       return runMixed(step, work);

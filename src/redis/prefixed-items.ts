@@ -11,6 +11,7 @@ export class PrefixedItems implements StepItems {
   readonly now: StepItems["now"];
   readonly last: StepItems["last"];
   readonly hasPages: boolean;
+  readonly mayDefer: boolean;
   readonly hasWaited: boolean;
   readonly #items: StepItems;
   readonly #tag: Uint8Array;
@@ -23,6 +24,7 @@ export class PrefixedItems implements StepItems {
     this.now = items.now;
     this.last = items.last;
     this.hasPages = items.hasPages;
+    this.mayDefer = items.mayDefer;
     this.hasWaited = items.hasWaited;
     this.#items = items;
     this.#tag = tag;

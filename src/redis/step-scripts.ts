@@ -4,6 +4,7 @@
 import { emptyBytes } from "../base/bytes.js";
 import { CacheError } from "../model/cache-error.js";
 import type { Slot } from "../model/ids.js";
+import { exceedsSlice } from "../model/long-steps/signals.js";
 import { slotOf } from "../model/slot.js";
 import { errorReply, isError, type Reply } from "../resp/reply.js";
 import { keysOf, malformed } from "./commands/command.js";
@@ -41,6 +42,8 @@ export type ScriptHost = {
   /** What they publish. It is sent once the step has succeeded. */
   readonly messages: ScriptMessage[];
   readonly refusal: Refusal;
+  /** undefined = the step cannot move to the background thread. */
+  readonly slice: number | undefined;
   /** Runs a command on items. */
   readonly run: (words: Args) => Reply;
   /** The limits of its scripts, which survive a restart; see {@link ScriptFailure}. */
@@ -99,6 +102,7 @@ export function runScriptAt(step: ScriptHost, work: ScriptWork, at: number): Rep
     return reply;
   } catch (error) {
     if (!(error instanceof CommandError || error instanceof ScriptLimitError)) throw error;
+    if (budget.exceeded !== undefined && step.slice !== undefined) throw exceedsSlice();
     const text = withPrefix(error.message, "ERR");
     // With this code the transaction may be divided, so that each script has the limits to itself.
     if (budget.isShared) throw new CacheError("ITEM_TOO_LARGE", text);

@@ -18,6 +18,8 @@ import {
 import { IdentitySource } from "../model/identity-source.js";
 import type { ClientId, NodeId, ShardId } from "../model/ids.js";
 import { clientId } from "../model/ids.js";
+import { limits } from "../model/limits.js";
+import { isNeedsTime } from "../model/long-steps/signals.js";
 import type { Shard, ShardMap } from "../model/shard-map.js";
 import { slotOf } from "../model/slot.js";
 import type { TraceContext } from "../model/trace-context.js";
@@ -36,7 +38,13 @@ import { NearbyReads } from "./nearby-reads.js";
 import { NewNamespaces } from "./new-namespaces.js";
 import { Parking } from "./parking.js";
 import { RememberedReads } from "./remembered-reads.js";
-import { type ExecuteOptions, type RequestContext, requestContextOf } from "./request-context.js";
+import {
+  type ExecuteOptions,
+  extendDeadlines,
+  longDeadlineOf,
+  type RequestContext,
+  requestContextOf,
+} from "./request-context.js";
 import { shardOf } from "./request-shard.js";
 import { shardRecordView } from "./shard-record.js";
 
@@ -311,7 +319,13 @@ export class CacheService {
     }
     const isWanted = () =>
       isAwaited() && options.caller?.hasLeft !== true && (options.isWanted?.() ?? true);
-    const call = { deadline: options.deadline, now, respond, isWanted };
+    const call = {
+      deadline: options.deadline,
+      longDeadline: longDeadlineOf(ongoing),
+      now,
+      respond,
+      isWanted,
+    };
     const taken = driver?.execute(asOf(request, ongoing.begun, now), call);
     if (taken !== true) this.#park(ongoing, shard.id);
   }
@@ -345,7 +359,7 @@ export class CacheService {
     if (caller !== undefined) caller.onLeave = () => this.#left(ongoing);
     // A request that waits for others has a good reason to be slow.
     const request = asOf(ongoing.request, ongoing.begun, now);
-    const waitMs = waitMsOf(request);
+    const waitMs = ongoing.isLong ? limits.longDeadlineMs + waitMsOf(request) : waitMsOf(request);
     const deadline = earlier(options.deadline, after(now, forwardMs + waitMs));
     const { method, question, answer } = forwardFormatOf(this.#node.state.clusterVersion);
     const payload = question.encodePooled({
@@ -384,6 +398,11 @@ export class CacheService {
   #answered(ongoing: RequestContext, shard: ShardId, outcome: CallOutcome<ForwardAnswer>): void {
     if (outcome.kind === "answered") {
       const { answer } = outcome;
+      if (!answer.ok && isNeedsTime(answer.error) && extendDeadlines(ongoing)) {
+        this.#askedInVain.delete(shard);
+        this.#dispatch(ongoing, this.#node.clock.now());
+        return;
+      }
       if (answer.ok || !this.#mayRetry(ongoing, answer.error)) {
         // The owner is reachable again, so the other waiting requests follow.
         this.#askedInVain.delete(shard);

@@ -28,6 +28,7 @@ import { MemoryBalancer } from "./memory/memory-balancer.js";
 import { MemoryReports } from "./memory/memory-reports.js";
 import { OneSlotCache } from "./one-slot-cache.js";
 import { OneSlots } from "./one-slots.js";
+import { OrderedRequests } from "./ordered-requests.js";
 import { Flushes } from "./origin/flushes.js";
 import { OriginCache } from "./origin/origin-cache.js";
 import { OriginWorkers, type WorkerView } from "./origin/origin-workers.js";
@@ -69,7 +70,8 @@ export function createNodeServices<Worker extends WorkerView>(
   });
   const shards = new CacheService(dataNode, admin);
   const invalidations = new InvalidationService(dataNode, shards);
-  const origins = createOriginServices<Worker>(node, new OneSlotCache(shards, slots));
+  const ordered = new OrderedRequests(dataNode, shards, timers);
+  const origins = createOriginServices<Worker>(node, new OneSlotCache(ordered, slots));
   const withOrigins = new OriginCache({ ...origins, clock }, namespaces);
   node.onTick(() => withOrigins.tick());
   const backend = createAdminServices(node, admin, splitAbove);

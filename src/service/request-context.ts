@@ -1,6 +1,6 @@
 // One data request while this node handles it, and the options of its caller.
 
-import { after, type Instant } from "../base/time.js";
+import { after, type Instant, later } from "../base/time.js";
 import type { Respond } from "../driver/shard/shard-call.js";
 import type { CacheError } from "../model/cache-error.js";
 import { type DataRequest, waitMsOf } from "../model/data-request.js";
@@ -21,6 +21,22 @@ export class Caller {
   }
 }
 
+export type QueuedRequest = {
+  request: DataRequest;
+  options: ExecuteOptions;
+  readonly respond: Respond;
+  /** The time that it has once it starts. */
+  readonly timeoutMs: number;
+};
+
+/** A connection's requests that must take effect in order. The caller bounds their number. */
+export class RequestQueue {
+  readonly waiting: QueuedRequest[] = [];
+  isRunning = false;
+  /** Set it when the client has left: requests that have not started are then dropped. */
+  isClosed = false;
+}
+
 export type ExecuteOptions = {
   readonly deadline: Instant;
   /** False for a forwarded request. It is never forwarded twice, but refused with WRONG_OWNER. */
@@ -34,6 +50,10 @@ export type ExecuteOptions = {
    * another node.
    */
   readonly ownerWaitMs?: number;
+  /** Whether the deadline is extended if the request is a long operation or waits for one. */
+  readonly mayTakeLong?: boolean;
+  /** Requests with the same queue take effect in order; see ordered-requests.ts. */
+  readonly queue?: RequestQueue | undefined;
   /** Of a step that may wait. */
   readonly caller?: Caller | undefined;
   /** Whether the caller still waits. Default: until the deadline. */
@@ -49,10 +69,10 @@ export type ExecuteOptions = {
 
 export type RequestContext = {
   request: DataRequest;
-  readonly options: ExecuteOptions;
+  options: ExecuteOptions;
   readonly respond: Respond;
   /** When this node stops waiting for an owner. */
-  readonly ownerDeadline: Instant;
+  ownerDeadline: Instant;
   readonly begun: Instant;
   /** Counts the attempts. Answers to earlier ones are ignored. */
   attempt: number;
@@ -66,6 +86,8 @@ export type RequestContext = {
   hasAskedNearby: boolean;
   /** Whether this node was up to date when it did not find the namespace. */
   isCurrent: boolean;
+  /** Whether its deadlines were extended for a long operation. */
+  isLong: boolean;
   done: boolean;
 };
 
@@ -93,6 +115,7 @@ export function requestContextOf(
     forwarded: undefined,
     hasAskedNearby: false,
     isCurrent: false,
+    isLong: false,
     done: false,
   };
 }
@@ -109,4 +132,20 @@ function ownerWaitMs(
   if (request.kind === "step" && waitMs > 0) return mayForward ? left : left * forwardedWaitShare;
   const most = Math.max(wished, Math.min(waitMs, limits.ownerWaitOfLoadsMs));
   return Math.min(most, mayForward ? left : left * forwardedWaitShare);
+}
+
+/** The deadline of a request if it is a long operation or waits for one. */
+export function longDeadlineOf({ options, begun }: RequestContext): Instant | undefined {
+  if (options.mayTakeLong !== true) return undefined;
+  return later(options.deadline, after(begun, limits.longDeadlineMs));
+}
+
+/** Gives a request the time for a long operation. False = it may not have it, or already has. */
+export function extendDeadlines(context: RequestContext): boolean {
+  const deadline = longDeadlineOf(context);
+  if (deadline === undefined || context.isLong) return false;
+  context.isLong = true;
+  context.options = { ...context.options, deadline };
+  context.ownerDeadline = deadline;
+  return true;
 }

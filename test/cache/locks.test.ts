@@ -1,4 +1,5 @@
 // Locks in a shard's store: their stored form, how waiters block, and what a flush leaves.
+
 import fc from "fast-check";
 import { expect, it } from "vitest";
 import { utf8 } from "../../src/base/bytes.js";
@@ -16,6 +17,7 @@ import type { LockWish } from "../../src/model/coordination/lock-queue.js";
 import { LockWaiters } from "../../src/model/coordination/lock-waiters.js";
 import type { StepRequest } from "../../src/model/data-request.js";
 import { sequence } from "../../src/model/ids.js";
+import { payloadBytes } from "../../src/model/step.js";
 import { LoneShard } from "./lone-shard.js";
 import { invalidateRequest, setRequest } from "./requests.js";
 
@@ -23,7 +25,10 @@ const config = { eviction: "none", writeConcern: "insync", minInSync: 2 } as con
 
 /** One lock at a primary that blocks requests as the shard driver does. */
 function primary() {
-  const shard = new LoneShard({ steps: coordinate, config: { config } });
+  const shard = new LoneShard({
+    steps: (call, items) => coordinate(payloadBytes(call), items),
+    config: { config },
+  });
   const responses: { owner: string; fenceToken: number; ahead: number }[] = [];
   const owners = new Map<Uint8Array, string>();
   const counts = { evaluations: 0 };
@@ -38,7 +43,7 @@ function primary() {
     if (done.kind === "apply") waits.noted(done.records, call.now);
     const answer = decodeAnswer((done.kind === "apply" ? done.step : done)?.result ?? utf8(""));
     if (answer.kind === "lock")
-      responses.push({ owner: owners.get(request.call) ?? "", ...answer });
+      responses.push({ owner: owners.get(payloadBytes(request.call)) ?? "", ...answer });
     return true;
   };
   const waits = new ShardWaits({
@@ -58,7 +63,7 @@ function primary() {
       ...wish,
     } as const;
     const request = coordinationStep({ namespace: "n", key: utf8("job") }, question);
-    owners.set(request.call, owner);
+    owners.set(payloadBytes(request.call), owner);
     run({ ...request, waitMs }, { now: shard.now } as ShardCall);
     waits.serve();
     return responses.splice(0);

@@ -2,13 +2,13 @@
 
 import { describe, expect, it } from "vitest";
 import { fromUtf8, utf8 } from "../../src/base/bytes.js";
-import { payloadBytes, type StepRequest } from "../../src/model/data-request.js";
+import type { StepRequest } from "../../src/model/data-request.js";
 import { namespaceId, sequence, shardId, shardTime, slot } from "../../src/model/ids.js";
 import { ItemRun } from "../../src/model/item-run.js";
 import { isPageKey } from "../../src/model/page-key.js";
 import { type ItemCopy, walkEnd } from "../../src/model/shard-store.js";
 import { slotOfText } from "../../src/model/slot.js";
-import type { StepProgram } from "../../src/model/step.js";
+import { payloadBytes, type StepProgram } from "../../src/model/step.js";
 import { type LoneOptions, LoneShard } from "./lone-shard.js";
 import { deleteRequest, emptyResult, setRequest } from "./requests.js";
 import { textSteps } from "./text-steps.js";

@@ -2,10 +2,10 @@
 import { describe, expect, it } from "vitest";
 import { fromUtf8, utf8 } from "../../src/base/bytes.js";
 import type { DataRecord } from "../../src/model/data-record.js";
-import { payloadBytes, type StepRequest } from "../../src/model/data-request.js";
+import type { StepRequest } from "../../src/model/data-request.js";
 import { namespaceId, sequence, shardTime } from "../../src/model/ids.js";
 import type { Evaluation } from "../../src/model/shard-store.js";
-import type { StepProgram } from "../../src/model/step.js";
+import { payloadBytes, type StepProgram } from "../../src/model/step.js";
 import { type LoneOptions, LoneShard } from "./lone-shard.js";
 import { identityOf, setRequest } from "./requests.js";
 import { textSteps } from "./text-steps.js";

@@ -3,8 +3,7 @@
 import { fromUtf8, utf8 } from "../../src/base/bytes.js";
 import { CacheError } from "../../src/model/cache-error.js";
 import { coordinate, isCoordination } from "../../src/model/coordination/coordinate.js";
-import { payloadBytes } from "../../src/model/data-request.js";
-import type { StepProgram } from "../../src/model/step.js";
+import { payloadBytes, type StepProgram } from "../../src/model/step.js";
 import { addNote, dropNotes, notesOf } from "./paged-notes.js";
 
 /**

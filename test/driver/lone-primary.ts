@@ -1,11 +1,13 @@
 // A primary of one shard with a backup that never answers, unless the shard's record says that it
 // does without; its lease is switched on and off by the test.
+
 import { Random } from "../../src/base/random.js";
 import { instant } from "../../src/base/time.js";
 import { createCacheEngine } from "../../src/cache/cache-engine.js";
 import { Origins } from "../../src/control/origin/origins.js";
 import { type ControlState, initialControlState } from "../../src/control/state/control-state.js";
 import { HotKeys } from "../../src/driver/hot-keys/hot-keys.js";
+import { LongSteps } from "../../src/driver/shard/long-steps.js";
 import { RoomWaits } from "../../src/driver/shard/room-waits.js";
 import type { Executed } from "../../src/driver/shard/shard-call.js";
 import { ShardDriver, type ShardDriverOptions } from "../../src/driver/shard/shard-driver.js";
@@ -24,6 +26,8 @@ import {
 import { defaultNamespaceConfig } from "../../src/model/namespace-config.js";
 import { defaultSettings } from "../../src/model/settings.js";
 import type { Member, Shard } from "../../src/model/shard-map.js";
+import { nodeTimers } from "../../src/platform/node-timers.js";
+import { systemClock } from "../../src/platform/system-clock.js";
 import { CatchUpPacer } from "../../src/replication/catch-up-pacer.js";
 import { Contacts } from "../../src/replication/contacts.js";
 import { LogMemory } from "../../src/replication/log-memory.js";
@@ -95,6 +99,15 @@ export function loneDriver(parts: Partial<ShardDriverOptions>): ShardDriver {
     metrics: { count: () => undefined, gauge: () => undefined },
     trims: { left: 2000 },
     roomWaits: new RoomWaits(),
+    longSteps: new LongSteps({
+      clock: systemClock,
+      timers: nodeTimers,
+      stepRunner: {
+        start: () => {
+          throw new Error("this driver has no background thread");
+        },
+      },
+    }),
     pacer: new CatchUpPacer(),
     contacts: new Contacts(),
     logMemory: new LogMemory(),

@@ -56,10 +56,9 @@ describe("a backlog", () => {
     }
   });
 
-  it("may take more instructions than scripts of other databases", async () => {
+  it("may run long, but not without end", async () => {
     const script = "local sum = 0 for i = 1, 150000 do sum = sum + 1 end return sum";
     expect(await redis.eval(script, 0)).toBe(150_000);
-    await expect(door.client().eval(script, 0)).rejects.toThrow("250000 instructions");
     await expect(redis.eval("while true do end", 0)).rejects.toThrow("has had no effect");
   });
 });

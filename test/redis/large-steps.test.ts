@@ -36,8 +36,19 @@ it("refuses to copy one large element thousands of times", async () => {
 
 it("ends scripts that would go on for minutes within one instruction", async () => {
   expect(await redis.eval("return #string.rep('', 2e9)", 0)).toBe(0);
-  const doubled = "local t = {} for i = 1, 40 do t = { t, t } end return t";
-  await expect(redis.eval(doubled, 0)).rejects.toThrow(/the script exceeded the (?:time )?limit/);
+  // Which limit comes first depends on the speed of the machine.
+  const doubled = "local t = {} for i = 1, 40 do t = { t, t } end";
+  for (const end of ["return t", "return cjson.encode(t)", "while true do pcall(error) end"]) {
+    await expect(redis.eval(`${doubled} ${end}`, 0)).rejects.toThrow(/has had no effect/);
+  }
+});
+
+it("survives a script that exhausts the memory of the background thread", async () => {
+  const greedy = "local t = {} while true do t[#t + 1] = { {}, {}, {}, {} } end";
+  await expect(redis.eval(greedy, 0)).rejects.toThrow(/has had no effect/);
+  expect(await redis.eval("local n = 0 for i = 1, 300000 do n = n + 1 end return n", 0)).toBe(
+    300_000,
+  );
 });
 
 it("lets a reader catch up with a stream of large entries", async () => {

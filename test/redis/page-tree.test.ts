@@ -1,8 +1,11 @@
 // Trees in pages beside a plain array: the same entries after every change, and no page too many.
+
 import { describe, expect, it } from "vitest";
+import { pooledBytes } from "../../src/base/byte-pool.js";
 import { utf8 } from "../../src/base/bytes.js";
 import { Random } from "../../src/base/random.js";
 import { edited } from "../../src/cache/page-edits.js";
+import type { PageEdit } from "../../src/model/data-record.js";
 import type { StepPages } from "../../src/model/step.js";
 import { textOf } from "../../src/redis/types/args.js";
 import { PageTree } from "../../src/redis/types/paged/page-tree.js";
@@ -24,8 +27,12 @@ class PagesInMemory implements StepPages {
   edit(page: number, at: number, removed: number, added: Uint8Array): void {
     const bytes = this.pages.get(page);
     if (bytes === undefined || at + removed > bytes.length) throw new Error("no such part");
-    this.pages.set(page, edited(bytes.slice(), { at, removed, added }, false).slice());
+    this.pages.set(page, edited(bytes.slice(), [{ at, removed, added }], false, pooledBytes));
     this.written += added.length + 8;
+  }
+
+  patch(page: number, edits: readonly PageEdit[]): void {
+    for (const { at, removed, added } of edits) this.edit(page, at, removed, added);
   }
 
   remove(page: number): void {

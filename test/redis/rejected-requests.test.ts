@@ -65,7 +65,7 @@ const atRunTime: Record<string, Request> = {
   "a script that returns its rejection": script("return redis.pcall('SET', '{b}x', 1)", "{a}x"),
   "a string that is too long": ["SETRANGE", "{a}long", 9_000_000, "x"],
   "a bitmap that is too long": ["SETBIT", "{a}bits", 100_000_000, 1],
-  "a long script": script("while true do end", "{a}x"),
+  "a script beyond its limits": script("local s = 'x' while true do s = s .. s end", "{a}x"),
   "a script that leaves its slot": script("return redis.call('GET', '{b}x')", "{a}x"),
   "a script that scans": script("return redis.call('SCAN', 0)", "{a}x"),
 };
@@ -179,7 +179,10 @@ describe("a transaction", () => {
   });
 
   it("decides by the data that its earlier commands leave", async () => {
-    const heavy = script("for i = 1, tonumber(redis.call('GET', KEYS[1]) or 0) do end", "{a}n");
+    const heavy = script(
+      "local s = 'x' for i = 1, tonumber(redis.call('GET', KEYS[1]) or 0) do s = s .. s end",
+      "{a}n",
+    );
     const undone = await client.transaction([["DEL", "{a}data"], ["SET", "{a}n", 1e7], heavy]);
     expect(undone).toMatch(/^-/);
     expect(await state()).toEqual(["1", "1"]);

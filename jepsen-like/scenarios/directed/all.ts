@@ -16,6 +16,7 @@ import { leaseChangeScenarios } from "./lease-changes.js";
 import { leaseScenarios } from "./lease-scenarios.js";
 import { limitScenarios } from "./limits.js";
 import { loadScenarios } from "./load-leases.js";
+import { longStepScenarios } from "./long-steps.js";
 import { memoryScenarios } from "./memory.js";
 import { mergeScenarios } from "./merges.js";
 import { movedNodeScenarios } from "./moved-nodes.js";
@@ -85,6 +86,7 @@ export const directedScenarios: readonly Directed[] = [
   ...homeMoveScenarios,
   ...whatFailsScenarios,
   ...stepScenarios,
+  ...longStepScenarios,
   ...redisScenarios,
   ...coordinationScenarios,
   ...originScenarios,

@@ -25,18 +25,23 @@ import {
 import type { Stage } from "./stage.js";
 
 /** Two keys in one slot of a shard. */
-function pairIn(stage: Stage, shard: number): readonly [string, string] {
+export function pairIn(stage: Stage, shard: number): readonly [string, string] {
   const tag = stage.keyIn(shard, "pair");
   return [`{${tag}}a`, `{${tag}}b`];
 }
 
 /** A transaction, with semicolons between its commands. */
-function step(commands: string, more: Partial<StepRequest> = {}): StepRequest {
+export function step(commands: string, more: Partial<StepRequest> = {}): StepRequest {
   return redisRequest("strict", commands.split("; "), more);
 }
 
 /** Runs a step to its end; returns its replies, or the error's code. */
-function run(stage: Stage, node: SimNode, commands: string, identity?: RequestIdentity): string {
+export function run(
+  stage: Stage,
+  node: SimNode,
+  commands: string,
+  identity?: RequestIdentity,
+): string {
   return resultOf({ answer: call(stage, node, step(commands, { identity })) });
 }
 

@@ -163,7 +163,11 @@ export class SimDoor {
         };
         const call = { self: running.driver.self, epoch, deadline, respond: answer };
         if (runPlain(running.plain, request, call)) return;
-        running.cache.execute(request, { deadline, mayForward: true, epoch }, answer);
+        running.cache.execute(
+          request,
+          { deadline, mayForward: true, epoch, mayTakeLong: request.kind === "step" },
+          answer,
+        );
         return;
       }
       case "map":

@@ -33,6 +33,7 @@ import { SimLogger } from "./sim-logger.js";
 import type { SimMetrics } from "./sim-metrics.js";
 import { type SimNetwork, thisRelease } from "./sim-network.js";
 import { type ProcessObserver, SimProcess } from "./sim-process.js";
+import { simSlice, simStepRunner } from "./sim-step-runner.js";
 import { SimTimers } from "./sim-timers.js";
 
 /** The parts that all nodes of a cluster share. */
@@ -134,6 +135,8 @@ const sealMs = 2000;
 const lastWordsMs = 5;
 
 export class SimNode {
+  /** How long its long operations take; undefined = a random short time. */
+  longStepMs: number | undefined;
   readonly id: NodeId;
   /** The store with which this machine began; a new cluster knows the machine by it. */
   readonly storeId: StoreId;
@@ -550,12 +553,15 @@ export class SimNode {
       lateMsMax: timerLateMsMax,
     });
     const seed = random.u32();
-    const steps = createStepProgram({
+    const world = {
       // Scripts take no simulated time, and a process never pauses inside a step.
       clock: { now: () => 0, cpuMs: () => 0, wall: () => Math.floor(epochWallMs + scheduler.now) },
       random: new Random(seed + 1),
       refusal: refusedInScripts,
-    });
+    };
+    const steps = createStepProgram({ ...world, thread: { slice: simSlice } });
+    const background = createStepProgram({ ...world, thread: "background" });
+    const durationMs = (): number => this.longStepMs ?? world.random.between(1, 40);
     return {
       ...this.#options.setting(),
       self: { id, storeId: disk.storeId },
@@ -572,6 +578,7 @@ export class SimNode {
       ports: {
         clock,
         timers,
+        stepRunner: simStepRunner(background, timers, durationMs),
         transport: network.connect(id, process, { address, facts, end }),
         logStore: disk.open(process),
         checkpoints: this.keptTime.watch(disk.checkpoints(process), clock, of),

@@ -9,6 +9,7 @@ import type { Args } from "../../redis/types/args.js";
 import type { ErrorReply, Reply } from "../../resp/reply.js";
 import type { RespVersion } from "../../resp/reply-writer.js";
 import type { ReadYourWrites } from "../../service/read-your-writes.js";
+import type { RequestQueue } from "../../service/request-context.js";
 import type { Caller } from "../admission/guard.js";
 import type { ClusterView } from "./cluster-view.js";
 import type { CommandStats } from "./command-stats.js";
@@ -80,6 +81,8 @@ export type Client = Subscriber & {
   transaction: Transaction | undefined;
   /** Whether its transaction runs now. */
   isExecuting: boolean;
+  /** The queue of the steps that its current command starts; see script-pipeline.ts. */
+  readonly queue: RequestQueue | undefined;
   watched: WatchedKey[];
   /** Its own cache of values; undefined = it does not say that it has one. */
   tracker: Tracker | undefined;

@@ -14,6 +14,7 @@ import { type ErrorReply, errorReply, ok, type Reply } from "../../resp/reply.js
 import type { ReplyWriter, RespVersion } from "../../resp/reply-writer.js";
 import { ProtocolError, RequestParser } from "../../resp/request-parser.js";
 import { ReadYourWrites } from "../../service/read-your-writes.js";
+import type { RequestQueue } from "../../service/request-context.js";
 import type { AccessGuard, Caller } from "../admission/guard.js";
 import type { RateLimiter, RateLimiters } from "../admission/rate-limiter.js";
 import type { TurnShare } from "../admission/turn-share.js";
@@ -38,6 +39,7 @@ import { denialOf, readsAnyDatabase } from "./permissions.js";
 import { type Followed, nothingFollowed } from "./push/pubsub.js";
 import type { Tracker } from "./push/tracking.js";
 import { type Due, RepliesDue } from "./replies-due.js";
+import { mayQueue, ScriptPipeline } from "./script-pipeline.js";
 import { admitToTransaction } from "./transaction-check.js";
 import { Waits } from "./waiting.js";
 import { callerOn, hasRoomForMore, takeLeave, type Visitor, type Wire } from "./wire.js";
@@ -94,6 +96,7 @@ export class Connection implements Client, Holder {
   readsCopies = false;
   transaction: Transaction | undefined;
   isExecuting = false;
+  queue: RequestQueue | undefined;
   watched: WatchedKey[] = [];
   tracker: Tracker | undefined;
   readonly past = new ReadYourWrites();
@@ -116,6 +119,7 @@ export class Connection implements Client, Holder {
   readonly #due = new RepliesDue();
   /** Made for the first command on items that has no quick answer. */
   #runs: ItemRuns | undefined;
+  #scripts: ScriptPipeline | undefined;
   /** The request that is being begun, until it has a reply or a place for one. */
   #call: Call | undefined;
   /** Bytes that this node's own shards have answered since reading began. */
@@ -281,6 +285,7 @@ export class Connection implements Client, Holder {
     this.waits.end("silence");
     this.#due.clear();
     this.#late.length = 0;
+    if (this.#scripts !== undefined) this.#scripts.queue.isClosed = true;
     this.#runs?.goOn();
     this.#options.memory.note(this, 0);
     this.services.pubsub.leaveAll(this);
@@ -437,6 +442,7 @@ export class Connection implements Client, Holder {
       this.#refuse(command, denied.text);
       return true;
     }
+    if (queue === undefined && this.#scripts?.holdsUp(this, command, words)) return false;
     this.lastCommand = callName(command, words);
     this.#call = { command, words, client: this, namespace, begunAt: performance.now() };
     if (queue !== undefined) {
@@ -492,12 +498,17 @@ export class Connection implements Client, Holder {
   #serve(command: Extract<Command, { serve: unknown }>, words: Args): boolean {
     this.#runs?.beginGathered();
     if (this.#runs?.holdsUp(command)) return false;
+    const isQueued = this.#isOrdered && mayQueue(this, command, words);
+    if (isQueued) this.#scripts ??= new ScriptPipeline();
+    const scripts = isQueued ? this.#scripts : undefined;
     let reply: Reply | undefined | Promise<Reply>;
+    this.queue = scripts?.queue;
     try {
       reply = command.serve(this, words);
     } catch (error) {
       reply = failureReply(error, this.lastCommand, this.#options.logger);
     }
+    this.queue = undefined;
     // CLIENT REPLY ON is answered even right after SKIP.
     if (this.lastCommand === "client|reply" && reply === ok) this.#isSkipped = false;
     // HELLO and RESET change how their own reply is written.
@@ -506,6 +517,11 @@ export class Connection implements Client, Holder {
     if (!(reply instanceof Promise)) {
       this.#tellOwn();
       if (reply !== undefined) this.#answer(reply);
+      return true;
+    }
+    if (scripts !== undefined) {
+      scripts.inFlight++;
+      this.#await(reply, () => scripts.inFlight--);
       return true;
     }
     if (command.isOvertaken === true && this.#due.length < overtakenMax) {

@@ -42,7 +42,7 @@ import type { CacheService } from "../../service/cache-service.js";
 import type { ImportGate } from "../../service/import/import-gate.js";
 import type { OneSlots } from "../../service/one-slots.js";
 import type { ReadYourWrites } from "../../service/read-your-writes.js";
-import type { Caller } from "../../service/request-context.js";
+import type { Caller, RequestQueue } from "../../service/request-context.js";
 import type { Databases } from "./databases.js";
 import { readLong } from "./long-reads.js";
 import { allOf, andThen, type MaybeAsync } from "./maybe-async.js";
@@ -74,6 +74,8 @@ export type DataClient = {
   readonly readsCopies?: boolean;
   /** Whether it reaches the cluster's own items while the old Redis of an import decides. */
   readonly isImporter?: boolean;
+  /** The queue of the steps that its current command starts; see script-pipeline.ts. */
+  readonly queue?: RequestQueue | undefined;
 };
 
 export type DataOptions = {
@@ -93,7 +95,7 @@ export type DataOptions = {
   readonly leaseMs: () => number;
   /** The cluster port of another node; see {@link Peers.addressOf}. */
   readonly addressOf: (node: NodeId) => string | undefined;
-  /** Grows whenever a write here has to wait for room, and so for its effect. */
+  /** Grows whenever a request here waits before it takes effect. */
   readonly writesInWait: () => number;
   /** Whether this node serves a slot as primary now. */
   readonly servesHere: (slot: Slot) => boolean;
@@ -280,7 +282,7 @@ export class Data {
     const answered =
       tracker && isKept ? tracking.sends(tracker, namespace, keeps ? readBy(work) : []) : undefined;
     const sent = { client, namespace, tracker, how, isKept, answered };
-    return andThen(this.ask(request, client.past, how.turn?.caller), (answer) => {
+    return andThen(this.ask(request, client.past, how.turn?.caller, client.queue), (answer) => {
       if (answer instanceof CacheError || answer.kind !== "step") {
         answered?.();
         if (answer instanceof CacheError) return errorOf(answer);
@@ -370,6 +372,7 @@ export class Data {
     request: DataRequest,
     past?: ReadYourWrites,
     caller?: Caller,
+    queue?: RequestQueue,
   ): MaybeAsync<DataReply | CacheError> {
     let answer: DataReply | CacheError | undefined;
     let resolveLater: ((late: DataReply | CacheError) => void) | undefined;
@@ -377,7 +380,7 @@ export class Data {
       answer = executed.ok ? executed.reply : executed.error;
       resolveLater?.(answer);
     };
-    this.execute(request, past, respond, caller);
+    this.execute(request, past, respond, caller, queue);
     if (answer !== undefined) return answer;
     return new Promise((resolve) => {
       resolveLater = resolve;
@@ -390,6 +393,7 @@ export class Data {
     past: ReadYourWrites | undefined,
     respond: (executed: Executed) => void,
     caller?: Caller,
+    queue?: RequestQueue,
   ): void {
     const { cache, clock, databases } = this.options;
     const deadline = after(clock.now(), limits.defaultDeadlineMs + waitMsOf(request));
@@ -400,7 +404,9 @@ export class Data {
       epoch: 0,
       past,
       ownerWaitMs: limits.ownerWaitOfLoadsMs,
+      mayTakeLong: true,
       caller,
+      queue,
     };
     cache.execute(request, options, (executed) => {
       const isUnknown = !executed.ok && executed.error.code === "UNKNOWN_NAMESPACE";

@@ -192,7 +192,7 @@ export class ItemRuns {
       return;
     }
     // A local command has taken effect and waits only for replicas, so later ones may start. That
-    // is not so for a write that waits for eviction, or a read in several parts.
+    // is not so for a write that waits for eviction, a long operation, or a read in several parts.
     const isApplied = wasHere && !isLong && writesInWait() === before && command.isLong !== true;
     const held = isApplied && slots.every(servesHere) ? [] : slots;
     const isWrite = command.writes === true;

@@ -92,7 +92,7 @@ export function incompatibilityOf(
   for (const call of calls) {
     const name = nameOf(call);
     if (keylessCommands.has(name)) continue;
-    const command = itemCommand(name);
+    const command = itemCommand(bytesOf(name));
     const prefix = `script ${sha} calls ${name.replace(/[^\w.]/g, "?").toUpperCase()}`;
     if (command === undefined) return `${prefix}, which Holdfast does not support in scripts`;
     if (isOneSlot || malformed(command, call) !== undefined) continue;

@@ -35,7 +35,7 @@ export type SlotStep = Database & {
 };
 
 export type Stage =
-  /** The steps that one command has started. They may run concurrently. */
+  /** Steps that start together. */
   | { readonly steps: readonly SlotStep[] }
   /** A command that this node serves, or that may concern any slot. */
   | { readonly single: Queued; readonly position: number; readonly replies: Reply[] };
@@ -45,6 +45,12 @@ export type TransactionPlan = {
   /** The reply of each queued command, once the stages have run. */
   readonly replies: readonly (() => Reply)[];
 };
+
+/**
+ * Slots run in the order of their first commands, so that a job is stored before its id is queued.
+ * A transaction of this many commands is a bulk load: its runs of one command are concurrent.
+ */
+export const bulkCommandsMin = 64;
 
 const neverBetweenUnits: readonly string[] = ["pubsub", "cluster", "connection"];
 const withoutItems = new Set("time role command module function slowlog wait unwatch".split(" "));
@@ -57,7 +63,7 @@ export function isIndependent(command: Command): boolean {
 }
 
 export function planTransaction(client: Client, queued: readonly Queued[]): TransactionPlan {
-  const planner = new Planner(client);
+  const planner = new Planner(client, queued.length >= bulkCommandsMin);
   const replies = queued.map((one) => planner.add(one));
   return { stages: planner.finish(), replies };
 }
@@ -72,11 +78,15 @@ class Planner {
   readonly #deferred: Stage[] = [];
   /** Whether a SCRIPT command will have changed the scripts that this node knows. */
   #areScriptsChanged = false;
+  readonly #isBulk: boolean;
+  /** The last stage of steps, and the command that started it. */
+  #last: { readonly steps: SlotStep[]; readonly by: Queued } | undefined;
   #unit = 0;
   /** Of the command that is being added. */
   #position = -1;
 
-  constructor(client: Client) {
+  constructor(client: Client, isBulk: boolean) {
+    this.#isBulk = isBulk;
     this.#client = client;
     this.#slots = client.services.data.options.slots;
   }
@@ -99,10 +109,9 @@ class Planner {
     if (only === undefined) return this.#addSingle(queued);
     if (shares.length === 1)
       return this.#addPiece(queued, only, { command, words, unit: this.#unit });
-    const started: SlotStep[] = [];
     const unit = this.#ownUnit();
     const replies = shares.map((share) => {
-      const { pieces } = this.#stepFor(queued, share, started);
+      const { pieces } = this.#stepFor(queued, share);
       const own: Reply[] = [];
       for (const part of commandsOfShare(command, words, share)) {
         pieces.push({ command, words: part, unit, position, replies: own });
@@ -114,7 +123,6 @@ class Planner {
 
   finish(): Stage[] {
     for (const stage of this.#deferred.splice(0)) this.#stages.push(stage);
-    this.#open.clear();
     return this.#stages;
   }
 
@@ -152,22 +160,26 @@ class Planner {
   ): () => Reply {
     const { command, words, script, unit } = call;
     const piece: Piece = { command, words, script, unit, position: this.#position, replies: [] };
-    this.#stepFor(queued, place, []).pieces.push(piece);
+    this.#stepFor(queued, place).pieces.push(piece);
     return () => piece.replies[0] ?? null;
   }
 
-  /** @param started the steps that the present command has started; a new one is added */
-  #stepFor(
-    { database, namespace }: Database,
-    { slot, key }: Pick<SlotStep, "slot" | "key">,
-    started: SlotStep[],
-  ): SlotStep {
+  #stepFor(queued: Queued, { slot, key }: Pick<SlotStep, "slot" | "key">): SlotStep {
+    const { database, namespace, command } = queued;
     const name = database * slotCount + slot;
     const open = this.#open.get(name);
     if (open !== undefined) return open;
     const step = { database, namespace, slot, key, pieces: [] };
     this.#open.set(name, step);
-    if (started.push(step) === 1) this.#stages.push({ steps: started });
+    const last = this.#last;
+    const isRun = this.#isBulk && last?.by.command === command && !isScript(command);
+    // Steps in the client's queue keep their order even though they start together.
+    if (last !== undefined && (last.by === queued || isRun || this.#client.queue !== undefined)) {
+      last.steps.push(step);
+    } else {
+      this.#last = { steps: [step], by: queued };
+      this.#stages.push({ steps: this.#last.steps });
+    }
     return step;
   }
 
@@ -177,7 +189,11 @@ class Planner {
     const stage = { single, position: this.#position, replies };
     if (isIndependent(single.command)) this.#deferred.push(stage);
     // It must see the earlier commands, and none of the later ones.
-    else this.finish().push(stage);
+    else {
+      this.finish().push(stage);
+      this.#open.clear();
+      this.#last = undefined;
+    }
     return () => replies[0] ?? null;
   }
 }

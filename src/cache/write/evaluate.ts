@@ -47,7 +47,7 @@ function decide(
   program: StepProgram | undefined,
 ): Evaluation {
   const { state, namespace } = decision;
-  if (request.kind === "step") return decideStep(decision, request, program);
+  if (request.kind === "step") return decideStep(decision, request, request.program ?? program);
   if (request.kind === "invalidate") return decideInvalidation(decision, request);
   const wrongKey = checkKey(request.key);
   if (wrongKey !== undefined) return wrongKey;

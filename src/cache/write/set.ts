@@ -150,7 +150,7 @@ export function decideTouch(decision: Decision, target: Target, request: TouchRe
 }
 
 /** The rare fields of an item that nobody has described further. */
-export function freshFields({ config }: Namespace): RareFields {
+function freshFields({ config }: Namespace): RareFields {
   return { ...rareFields.usual, graceMs: config.ttlGraceMs };
 }
 

@@ -7,7 +7,7 @@ import { limits } from "../../model/limits.js";
 import { pageKey } from "../../model/page-key.js";
 import type { StepPages } from "../../model/step.js";
 import { plainFootprint } from "../footprint.js";
-import { edited } from "../page-edits.js";
+import { edited, pageBuffer } from "../page-edits.js";
 
 /** A page that was changed. */
 type Draft = {
@@ -36,12 +36,18 @@ export class DraftPages implements StepPages {
   readonly #id: Uint8Array;
   readonly #footprint: number;
   readonly #read: (key: Uint8Array) => Uint8Array | undefined;
+  readonly #allocate: (length: number) => Uint8Array;
   /** Unchanged pages, as views that are valid during the step. */
   readonly #seen = new Map<number, Uint8Array>();
   readonly #drafts = new Map<number, Draft>();
 
   /** @param read a page by its key, to be neither kept nor changed */
-  constructor({ id, footprint }: PagesOf, read: (key: Uint8Array) => Uint8Array | undefined) {
+  constructor(
+    { id, footprint }: PagesOf,
+    read: (key: Uint8Array) => Uint8Array | undefined,
+    allocate = pageBuffer,
+  ) {
+    this.#allocate = allocate;
     this.#id = id;
     this.#footprint = footprint;
     this.#read = read;
@@ -59,15 +65,20 @@ export class DraftPages implements StepPages {
   }
 
   edit(page: number, at: number, removed: number, added: Uint8Array): void {
+    this.patch(page, [{ at, removed, added }]);
+  }
+
+  patch(page: number, edits: readonly PageEdit[]): void {
     const bytes = this.get(page);
     if (bytes === undefined) throw new CacheError("INTERNAL", `page ${page} is missing`);
     const isFirst = !this.#drafts.has(page);
     const draft = this.#draftOf(page);
-    const edit = { at, removed, added };
-    draft.bytes = edited(bytes, edit, !isFirst);
+    draft.bytes = edited(bytes, edits, !isFirst, this.#allocate);
     if (draft.edits === undefined) return;
-    draft.edits.push(edit);
-    draft.editBytes += added.length + editHeadBytes;
+    for (const edit of edits) {
+      draft.edits.push(edit);
+      draft.editBytes += edit.added.length + editHeadBytes;
+    }
     if (draft.editBytes > draft.bytes.length) draft.edits = undefined;
   }
 

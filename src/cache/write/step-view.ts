@@ -8,6 +8,7 @@ import type { GroupChange, PageChange, PagesOf } from "../../model/data-record.j
 import type { StepRequest, TtlChoice } from "../../model/data-request.js";
 import type { Sequence, ShardTime, Slot } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
+import { longStepsSince } from "../../model/long-steps/signals.js";
 import { pagesId } from "../../model/page-key.js";
 import { slotOf } from "../../model/slot.js";
 import type { StepItem, StepItems, StepPages, StepWait, StepWrite } from "../../model/step.js";
@@ -71,6 +72,10 @@ export class StepView implements StepItems {
 
   get hasPages(): boolean {
     return this.#decision.state.rules.clusterVersion >= pagesSince;
+  }
+
+  get mayDefer(): boolean {
+    return this.#decision.state.rules.clusterVersion >= longStepsSince;
   }
 
   pages(key: Uint8Array): StepPages | undefined {
@@ -183,10 +188,7 @@ export class StepView implements StepItems {
   #count(bytes: number): void {
     this.#bytes += bytes;
     if (this.#bytes <= limits.stepBytesMax) return;
-    throw new CacheError(
-      "ITEM_TOO_LARGE",
-      `an atomic operation writes at most ${limits.stepBytesMax} bytes`,
-    );
+    throw tooManyBytes();
   }
 
   #pagesOf(pages: PagesOf): DraftPages {
@@ -198,18 +200,14 @@ export class StepView implements StepItems {
   }
 
   #draftForWrite(key: Uint8Array): Draft {
-    if (this.#request.isRead)
-      throw new CacheError("INVALID_ARGUMENT", "cannot write in a read-only operation");
+    if (this.#request.isRead) throw readOnly();
     const draft = this.#draftOf(key);
     if (this.#decision.state.dirty.has(this.#decision.namespace.id, key)) {
       throw new CacheError("ORIGIN_BUSY", stillDirty);
     }
     if (draft.change === undefined) this.#count(key.length);
     if (this.#drafts.length <= this.#keysMax) return draft;
-    throw new CacheError(
-      "ITEM_TOO_LARGE",
-      `an atomic operation uses at most ${this.#keysMax} keys`,
-    );
+    throw tooManyKeys(this.#keysMax);
   }
 
   #draftOf(key: Uint8Array): Draft {
@@ -266,9 +264,25 @@ export class StepView implements StepItems {
   }
 }
 
-function sizeOf(change: PageChange): number {
+/** The bytes that a change takes in a record. */
+export function sizeOf(change: PageChange): number {
   const { key } = change;
   if (change.kind === "remove") return key.length;
   if (change.kind === "write") return key.length + change.value.length;
   return change.edits.reduce((sum, { added }) => sum + added.length, key.length);
+}
+
+export function tooManyBytes(): CacheError {
+  return new CacheError(
+    "ITEM_TOO_LARGE",
+    `an atomic operation writes at most ${limits.stepBytesMax} bytes`,
+  );
+}
+
+export function tooManyKeys(keysMax: number): CacheError {
+  return new CacheError("ITEM_TOO_LARGE", `an atomic operation uses at most ${keysMax} keys`);
+}
+
+export function readOnly(): CacheError {
+  return new CacheError("INVALID_ARGUMENT", "cannot write in a read-only operation");
 }

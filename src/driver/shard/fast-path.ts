@@ -12,6 +12,7 @@ import type { KeySampler } from "../hot-keys/key-sampler.js";
 import type { KeyUses } from "../hot-keys/key-uses.js";
 import type { CopyDemands } from "./copy-demands.js";
 import type { Waiter, WritePromise } from "./held-replies.js";
+import type { LongSteps } from "./long-steps.js";
 import type { ShardAnswers } from "./shard-answers.js";
 
 export type ShardFastPathParts = {
@@ -21,6 +22,7 @@ export type ShardFastPathParts = {
   readonly sampler: KeySampler;
   readonly answers: ShardAnswers;
   readonly demands: CopyDemands;
+  readonly longSteps: LongSteps;
   /** Says whether the copy's effects will be carried out anyway. */
   readonly driver: Listable;
   readonly mayServe: () => boolean;
@@ -96,6 +98,7 @@ export class ShardFastPath {
    */
   set(item: PlainItem, now: Instant, mayWait: boolean): boolean {
     const { store, replica } = this;
+    if (this.#parts.longSteps.isRunningOn(store)) return false;
     item.time = replica.shardTime(now);
     item.stamp = replica.last();
     const evictions = store.decidePlain(item);

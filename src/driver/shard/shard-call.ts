@@ -15,6 +15,10 @@ export type Respond = (executed: Executed) => void;
 /** What a shard needs to know of its caller. */
 export type ShardCall = {
   readonly deadline: Instant;
+  /** The deadline if the request is a long operation or waits for one; absent = the same. */
+  readonly longDeadline?: Instant | undefined;
+  /** How often it was restarted as a long operation. */
+  readonly restarts?: number;
   readonly now: Instant;
   readonly respond: Respond;
   /** Whether the caller still waits. */

@@ -36,6 +36,7 @@ import type {
   Slot,
 } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
+import { isExceedsSlice } from "../../model/long-steps/signals.js";
 import { noSequence } from "../../model/sequence.js";
 import type { Settings } from "../../model/settings.js";
 import type { Member, Shard } from "../../model/shard-map.js";
@@ -63,6 +64,7 @@ import { ConfigLog, type LatestNews } from "./config-records.js";
 import { CopyDemands, readBy, waitsForPrimaryOnly } from "./copy-demands.js";
 import { ShardFastPath, type ShardFastPathParts } from "./fast-path.js";
 import type { LoadEnds } from "./load-ends.js";
+import type { LongSteps } from "./long-steps.js";
 import { leaseEndOf, nearTerms } from "./near-terms.js";
 import { indeterminate, lapsed, overloaded, unknownNamespace } from "./refusals.js";
 import { type ReplyContext, replyTo, replyToRead } from "./replies.js";
@@ -97,6 +99,7 @@ export type ShardDriverOptions = {
   readonly trims: { left: number };
   /** Writes of this process that wait until other items have left for them. */
   readonly roomWaits: RoomWaits;
+  readonly longSteps: LongSteps;
   /** Callers in this process that wait for loads. */
   readonly loadWaiters: LoadWaiters;
   /** Counts the requests of this process by key. */
@@ -202,6 +205,7 @@ export class ShardDriver {
       answers: this.#answers,
       demands: this.#demands,
       driver: this,
+      longSteps: options.longSteps,
       evict: (evictions, now) => this.#evict(evictions, now),
       appended: (records, now) => this.#appended(records, now),
     });
@@ -470,6 +474,8 @@ export class ShardDriver {
     this.#loads.demote();
     // ⚑ waits-end-with-epoch
     this.#waits.demote();
+    // ⚑ long-steps-end-with-epoch
+    this.#options.longSteps.abort(this);
   }
 
   /** Milliseconds since this copy last heard from its primary; it may lack newer records. */
@@ -564,7 +570,14 @@ export class ShardDriver {
     const now = replica.shardTime(call.now);
     // The store checks for a repetition before anything else, even before the namespace.
     const evaluation = store.evaluate(request, { now, last: replica.last() });
+    const { longSteps } = this.#options;
+    // ⚑ long-step-locks-keys
+    const isBlocked =
+      evaluation.kind === "apply" && longSteps.blocks(this, request, evaluation.records, call);
+    if (isBlocked) return true;
     if (evaluation.kind === "refuse") {
+      if (request.kind === "step" && isExceedsSlice(evaluation))
+        return longSteps.add(this, request, call);
       if (evaluation.records !== undefined) {
         if (request.kind === "fill") this.#loads.cannotStore(request);
         this.#append(evaluation.records, call.now);

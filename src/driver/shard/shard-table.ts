@@ -26,6 +26,7 @@ import {
 } from "../../model/shard-map.js";
 import type { CacheEngine, ShardStore } from "../../model/shard-store.js";
 import type { PeerTransport } from "../../ports/peer-transport.js";
+import type { StepRunner } from "../../ports/step-runner.js";
 import type { Timers } from "../../ports/timers.js";
 import type { RoundCounter } from "../../replication/backup.js";
 import { CatchUpPacer } from "../../replication/catch-up-pacer.js";
@@ -40,6 +41,7 @@ import { Evictor } from "./evictor.js";
 import type { ShardFastPath } from "./fast-path.js";
 import { IncomingFrames } from "./incoming-frames.js";
 import type { LoadEnds } from "./load-ends.js";
+import { LongSteps } from "./long-steps.js";
 import { join, joiningsOf } from "./merged-copies.js";
 import { PairFrames } from "./pair-frames.js";
 import { Reclaimer } from "./reclaimer.js";
@@ -57,6 +59,7 @@ export type ShardTableOptions = ReplicaReportsOptions & {
   readonly loadEnds: LoadEnds;
   readonly transport: PeerTransport;
   readonly timers: Timers;
+  readonly stepRunner: StepRunner;
   readonly hasLease: (shard: ShardId, epoch: Epoch) => boolean;
   /** Whether no earlier primary may still answer for the shard. */
   readonly isAlone: (shard: ShardId, epoch: Epoch) => boolean;
@@ -93,6 +96,7 @@ export class ShardTable {
   readonly #contacts = new Contacts();
   readonly #loadWaiters = new LoadWaiters();
   readonly room: Evictor;
+  readonly longSteps: LongSteps;
   /** When to drop copies that the map no longer assigns to this process. */
   readonly #dropAt = new Map<ShardId, Instant>();
   readonly #frames: PairFrames;
@@ -134,6 +138,7 @@ export class ShardTable {
       onDropped: (shard, items) => this.#reports.noteDroppedItems(shard, items),
     });
     this.room = new Evictor(options.engine, this.#drivers);
+    this.longSteps = new LongSteps(options);
     this.#reports = new ReplicaReports(options);
     this.#logMemory = new LogMemory(options.memoryBytes);
     this.#reclaimer = new Reclaimer({
@@ -559,6 +564,7 @@ export class ShardTable {
       contacts: this.#contacts,
       logMemory: this.#logMemory,
       trims: this.room.trims,
+      longSteps: this.longSteps,
       roomWaits: this.room.waits,
       loadWaiters: this.#loadWaiters,
       hotKeys: this.#options.hotKeys,

@@ -1,5 +1,4 @@
-// Instruction, time and memory limits for the Lua scripts of one atomic operation (step). A running
-// script blocks its node.
+// Instruction, time and memory limits for the Lua scripts of one atomic operation (step).
 
 /** Both count milliseconds since an arbitrary moment. */
 export type ScriptClock = {
@@ -17,6 +16,10 @@ export class ScriptLimitError extends Error {
 const bytesMax = 32 * 1024 * 1024;
 /** Instructions take some ten milliseconds. The time is for those that take long, like commands. */
 const usual = { instructions: 250_000, ms: 500 };
+/** What scripts may use before they move to the background thread. */
+const slice = { instructions: 100_000, ms: 50 };
+/** The time that they have there; Redis calls a script busy after as long. */
+export const backgroundScriptMs = 5000;
 /** About what the interpreter does in a millisecond, with some commands in between. */
 const instructionsPerMs = 5000;
 /** Milliseconds between two looks at the processor time. Most scripts end before the first. */
@@ -40,10 +43,15 @@ export class ScriptBudget {
   readonly #begunAt: number;
 
   /** @param longMs the time of scripts that may run long; 0 = these may not */
-  constructor(clock: ScriptClock, longMs = 0) {
+  constructor(clock: ScriptClock, longMs: number | "slice" = 0) {
     this.#clock = clock;
     this.#begunAt = clock.now();
     this.#nextLook = this.#begunAt + lookMs;
+    if (longMs === "slice") {
+      this.#msMax = slice.ms;
+      this.#instructionsMax = slice.instructions;
+      return;
+    }
     this.#msMax = Math.max(usual.ms, longMs);
     this.#instructionsMax = longMs > 0 ? this.#msMax * instructionsPerMs : usual.instructions;
   }

@@ -148,6 +148,7 @@ export function runScript(script: Script, world: ScriptWorld): Reply {
   interpreter ??= new Interpreter();
   const { state } = interpreter;
   let fatal: unknown;
+  let hasUnwound = false;
   const call = (words: Args): Reply => {
     if (fatal !== undefined) return errorReply("ERR the script failed");
     try {
@@ -168,14 +169,15 @@ export function runScript(script: Script, world: ScriptWorld): Reply {
       lua.lua_call(state, 2, 1);
       lua.lua_setupvalue(state, -2, 1);
       const isDone = lua.lua_pcall(state, 0, 1, 0) === lua.LUA_OK;
+      hasUnwound = !isDone;
       return isDone ? replyAt(state, -1, run) : failureAt(state, script.sha);
     });
     if (fatal !== undefined) throw fatal;
     if (reply instanceof CommandError) throw reply;
     return reply;
   } catch (error) {
-    // Whatever it was doing was cut off in the middle, and no other script may find it like that.
-    if (!(error instanceof CommandError)) interpreter = undefined;
+    // An error outside of a protected call may have left the interpreter in any state.
+    if (!hasUnwound && !(error instanceof CommandError)) interpreter = undefined;
     if (fatal !== undefined) throw fatal;
     if (!(error instanceof ScriptLimitError)) throw error;
     throw new CommandError(`ERR ${error.message}, and has had no effect`);

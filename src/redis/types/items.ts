@@ -78,6 +78,7 @@ type ItemsOptions = {
   readonly isTogether?: boolean;
   /** See {@link Work}. */
   readonly elementsMax?: number;
+  readonly slice?: number | undefined;
 };
 
 export class Items {
@@ -112,7 +113,7 @@ export class Items {
     this.wall = wall;
     this.random = options.random;
     this.isTogether = isTogether;
-    this.work = new Work(elementsMax ?? Number.POSITIVE_INFINITY);
+    this.work = new Work(elementsMax ?? Number.POSITIVE_INFINITY, options.slice);
     this.#read = isWatched ? new Map() : undefined;
     this.#changed = isWatched ? new Map() : undefined;
     this.#changedByCommand = isAnnounced ? new Map() : undefined;

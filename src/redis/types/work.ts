@@ -1,7 +1,8 @@
-// Limits the work of one atomic operation (step), which blocks its node while it runs. Commands
-// count the elements that they read or change beyond those named in the request.
+// Meters the work of one atomic operation (step). One that exceeds its slice moves to the
+// background thread; one that exceeds a limit is rejected.
 
 import { CacheError } from "../../model/cache-error.js";
+import { exceedsSlice } from "../../model/long-steps/signals.js";
 import { askForLess } from "../../resp/reply-writer.js";
 import { type Elements, lengthOf } from "./collection-access.js";
 
@@ -11,6 +12,11 @@ const freeElements = 128;
 /** Bytes of elements that a step may read: most are copied, and one may be asked for many times. */
 const bytesMax = 64 * 1024 * 1024;
 
+/** Elements that a step may process on the main thread. Each takes up to about 10 µs. */
+export const usualSlice = 4096;
+/** Bytes that are copied in the time of one element. */
+const bytesPerElement = 4096;
+
 export class Work {
   /** The namespace's `max_step_elements`. */
   readonly max: number;
@@ -19,8 +25,17 @@ export class Work {
   /** What the present command has spent. */
   #own = 0;
 
-  constructor(max: number) {
+  #sliceLeft: number;
+
+  constructor(max: number, slice = Number.POSITIVE_INFINITY) {
     this.max = max;
+    this.#sliceLeft = slice;
+  }
+
+  /** Counts work against the slice only. @throws {CacheError} when that is used up */
+  charge(elements: number): void {
+    this.#sliceLeft -= elements;
+    if (this.#sliceLeft < 0) throw exceedsSlice();
   }
 
   /** Call it when a command has run. */
@@ -37,7 +52,10 @@ export class Work {
    */
   spend(elements: number, instead = "iterate over it with a cursor"): void {
     this.#own += elements;
-    if (this.#own <= freeElements || this.#spent + this.#own <= this.max) return;
+    if (this.#own <= freeElements || this.#spent + this.#own <= this.max) {
+      this.charge(elements);
+      return;
+    }
     const text = `ERR the operation exceeds ${this.max} elements, and has had no effect`;
     const setting = "raise the namespace's max_step_elements";
     // A transaction that is only too large as a whole may be divided.
@@ -48,6 +66,7 @@ export class Work {
   /** Counts bytes of elements before they are copied. @throws {CacheError} see {@link spend} */
   spendBytes(bytes: number): void {
     this.#bytes += bytes;
+    this.charge(bytes / bytesPerElement);
     if (this.#bytes <= bytesMax) return;
     const text = `ERR the operation reads more than ${bytesMax} bytes, and has had no effect`;
     throw new CacheError("ITEM_TOO_LARGE", `${text}: ${askForLess}`);

@@ -11,10 +11,8 @@ import type { RelayBackend } from "../../api/grpc/node-relay.js";
 import { GrpcServer } from "../../api/grpc/server.js";
 import { RestApi } from "../../api/http/rest-api.js";
 import { HttpServer } from "../../api/http/server.js";
-import { refusedInScripts } from "../../api/resp/all-commands.js";
 import { RedisListener, type RedisListenerOptions } from "../../api/resp/listener.js";
 import { Latencies } from "../../base/latencies.js";
-import { Random } from "../../base/random.js";
 import { after } from "../../base/time.js";
 import { createCacheEngine } from "../../cache/cache-engine.js";
 import type { ArenaOptions } from "../../cache/memory/arena.js";
@@ -35,11 +33,11 @@ import { PrometheusMetrics } from "../../platform/prometheus-metrics.js";
 import { randomIdentity } from "../../platform/random-identity.js";
 import { releaseVersion } from "../../platform/release.js";
 import { Reload } from "../../platform/reload.js";
+import { StepThread } from "../../platform/step-thread.js";
 import { systemClock } from "../../platform/system-clock.js";
-import { threadMs } from "../../platform/thread-time.js";
 import { timedLogStore } from "../../platform/timed-log-store.js";
 import { defaultRaftConfig, timingForLease } from "../../raft/config.js";
-import { createStepProgram } from "../../redis/executor.js";
+import { usualSlice } from "../../redis/types/work.js";
 import type { CacheService } from "../../service/cache-service.js";
 import { createNodeServices, type NodeServices } from "../../service/node-services.js";
 import type { Flushes } from "../../service/origin/flushes.js";
@@ -47,6 +45,7 @@ import type { RequestMeter } from "../../service/traffic/request-meter.js";
 import { advertisedListener } from "../config/address.js";
 import type { NodeConfig } from "../config/node-config.js";
 import { guardOf, insecurityOf, openTls } from "../config/node-security.js";
+import { stepProgramFor, stepThreadProgram } from "../step-world.js";
 import { adaptLeases } from "./adaptive-lease.js";
 import { ClusterGauges } from "./cluster-gauges.js";
 import { measureFlushes, measureNode } from "./node-gauges.js";
@@ -348,7 +347,7 @@ function endings(node: NodeDriver, stop: () => Promise<void>): Pick<RunningNode,
 function nodeOptions(
   config: NodeConfig,
   opened: OpenLogStore,
-  ports: NodeOptions["ports"],
+  ports: Omit<NodeOptions["ports"], "stepRunner">,
   onFatal: (reason: string) => void,
 ): NodeOptions {
   const self = { id: config.id, storeId: opened.storeId };
@@ -378,14 +377,10 @@ function nodeOptions(
     busyShare: busyShare(),
     engine: createCacheEngine({
       memory: memoryFor(config.memoryBytes),
-      steps: createStepProgram({
-        clock: { ...systemClock, cpuMs: threadMs },
-        random: new Random(randomBytes(4).readUInt32LE()),
-        refusal: refusedInScripts,
-      }),
+      steps: stepProgramFor({ slice: usualSlice }),
     }),
     stored: opened.stored,
-    ports,
+    ports: { ...ports, stepRunner: new StepThread(stepThreadProgram, config.memoryBytes) },
     onFatal,
   };
 }

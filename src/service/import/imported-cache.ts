@@ -6,17 +6,12 @@ import { concatBytes, emptyBytes } from "../../base/bytes.js";
 import type { Respond } from "../../driver/shard/shard-call.js";
 import { CacheError } from "../../model/cache-error.js";
 import { isCoordination } from "../../model/coordination/coordinate.js";
-import {
-  type DataReply,
-  type DataRequest,
-  isRead,
-  payloadBytes,
-  waitMsOf,
-} from "../../model/data-request.js";
+import { type DataReply, type DataRequest, isRead, waitMsOf } from "../../model/data-request.js";
 import { matchesGlob } from "../../model/glob.js";
 import type { RelayQuestion } from "../../model/relay.js";
 import type { ShardMap } from "../../model/shard-map.js";
 import { slotOf } from "../../model/slot.js";
+import { payloadBytes } from "../../model/step.js";
 import type { Clock } from "../../ports/clock.js";
 import type { Timers } from "../../ports/timers.js";
 import type { ClientCache } from "../client-cache.js";

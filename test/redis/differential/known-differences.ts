@@ -20,8 +20,6 @@ const tooManyElements = /exceeds 20000 elements/;
 const longSet = ["SADD", "s", ...times(20_001, String)];
 const longSortedSet = ["ZADD", "z", ...times(40_002, (n) => [`${n}`, `${n}`])];
 const sketches = times(365, (n) => `h${n}`);
-const hashFields = times(60, (n) => [`step${n}`, "v".repeat(30)]);
-const longMembers = times(300, (n) => ["0", `${"p".repeat(4100)}${n}`]);
 
 export const knownDifferences: Readonly<Record<string, ListedDifference>> = {
   ...Object.fromEntries(
@@ -64,24 +62,6 @@ export const knownDifferences: Readonly<Record<string, ListedDifference>> = {
   "a transaction of 16,385 commands is rejected": {
     steps: [transaction(times(16_385, () => "INCR n"))],
     holdfast: /^"-/,
-  },
-  "members with a long common prefix take so many pages that a write is rejected": {
-    steps: [direct(["ZADD", "z", ...longMembers])],
-    holdfast: /16384 pages|^"-.*bytes/,
-  },
-  "a small hash loses its insertion order": {
-    // Through a script, since the order of HKEYS itself is normalized.
-    steps: [
-      direct(
-        ["HSET", "h", ...hashFields],
-        ["EVAL", "return redis.call('HKEYS', 'h')[3]", "1", "h"],
-      ),
-    ],
-    holdfast: /step10/,
-  },
-  "XTRIM with ~ to zero leaves entries": {
-    steps: [direct("XADD s 1-0 f v", "XTRIM s MAXLEN ~ 0")],
-    holdfast: /:0/,
   },
   "scripts cannot SCAN": { steps: [script("SCAN 0")], holdfast: /^"-/ },
   "scripts cannot use KEYS": { steps: [script("KEYS *")], holdfast: /^"-/ },

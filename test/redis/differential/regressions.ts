@@ -1,7 +1,22 @@
 // Differences that have been fixed.
-import { type Case, direct } from "./cases.js";
+import { type Case, direct, times } from "./cases.js";
 
 export const regressions: Readonly<Record<string, Case>> = {
+  "members with a long common prefix keep the tree shallow": {
+    steps: [direct(["ZADD", "z", ...times(300, (n) => ["0", `${"p".repeat(4100)}${n}`])])],
+  },
+  "a small hash keeps its insertion order": {
+    // Through a script, since the order of HKEYS itself is normalized.
+    steps: [
+      direct(
+        ["HSET", "h", ...times(512, (n) => [`step${n}`, "v".repeat(64)])],
+        ["EVAL", "return table.concat(redis.call('HKEYS', 'h'))", "1", "h"],
+      ),
+    ],
+  },
+  "XTRIM with ~ to zero removes all entries": {
+    steps: [direct("XADD s 1-0 f v", "XTRIM s MAXLEN ~ 0", "XLEN s", "DEL s")],
+  },
   "BITFIELD saturates a negative value for an unsigned field upwards": {
     steps: [direct("BITFIELD k OVERFLOW SAT SET u8 0 -90 GET u8 0")],
   },

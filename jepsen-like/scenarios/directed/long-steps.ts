@@ -1,0 +1,137 @@
+// Scenarios for long operations and pipelined transactions (PROTOCOL §16).
+
+import { utf8 } from "../../../src/base/bytes.js";
+import { after } from "../../../src/base/time.js";
+import type { DataRequest } from "../../../src/model/data-request.js";
+import { slotOf } from "../../../src/model/slot.js";
+import { RequestQueue } from "../../../src/service/request-context.js";
+import { repliesText } from "../../world/sim/redis-requests.js";
+import type { SimNode } from "../../world/sim/sim-node.js";
+import { simSlice } from "../../world/sim/sim-step-runner.js";
+import type { Directed } from "./directed.js";
+import { call, castOf, settle } from "./parts.js";
+import type { Stage } from "./stage.js";
+import { pairIn, run, step } from "./steps.js";
+
+/** Starts requests as a Redis listener does. The returned function waits for their replies. */
+function start(
+  stage: Stage,
+  node: SimNode,
+  requests: readonly DataRequest[],
+  queue?: RequestQueue,
+): () => string {
+  const replies: string[] = [];
+  const { process, clock, cache } = stage.running(node);
+  process.run("client", () => {
+    const deadline = after(clock.now(), 5000);
+    const options = {
+      deadline,
+      mayForward: true,
+      epoch: 0,
+      mayTakeLong: true,
+      ownerWaitMs: 3000,
+      queue,
+    };
+    for (const request of requests) {
+      cache.execute(request, options, (executed) => {
+        if (!executed.ok) replies.push(executed.error.code);
+        else if (executed.reply.kind === "step") replies.push(repliesText(executed.reply.result));
+      });
+    }
+  });
+  return () => {
+    stage.until("all replies", () => replies.length === requests.length, 40_000);
+    return replies.join(" ");
+  };
+}
+
+/** Increments a key, with enough other work to be a long operation. Its last reply is 0. */
+function longIncrement(key: string): DataRequest {
+  return step(`INCR ${key}; EXISTS${` ${key}-absent`.repeat(2 * simSlice)}`);
+}
+
+const validated: Directed = {
+  name: "long-step-validated",
+  rule: "§16 a long operation commits only if what it has read is unchanged",
+  script(stage) {
+    const { shard, primary } = castOf(stage);
+    const [key] = pairIn(stage, shard);
+    primary.longStepMs = 300;
+    run(stage, primary, `SET ${key} 41`);
+    const replies = start(stage, primary, [longIncrement(key)]);
+    stage.runFor(100);
+    call(stage, primary, { kind: "delete", namespace: "strict", key: utf8(key) });
+    const seen = `${replies()} ${run(stage, primary, `GET ${key}`)}`;
+    stage.demand(seen === "1 0 1", "I29", `an increment after a delete gave ${seen}`);
+  },
+};
+
+const contended: Directed = {
+  name: "long-step-contended",
+  rule: "§16 writes to the keys of a long operation wait for it, and other keys are served",
+  script(stage) {
+    const { shard, primary } = castOf(stage);
+    const [key, other] = pairIn(stage, shard);
+    const [proxy = primary] = stage.others(primary);
+    // Longer than a forward usually may take.
+    primary.longStepMs = 1500;
+    const long = start(stage, proxy, [longIncrement(key)]);
+    stage.runFor(200);
+    const short = Array.from({ length: 16 }, (_, at) => {
+      const replies = start(stage, proxy, [step(`INCR ${key}`)]);
+      const beside = run(stage, primary, `INCR ${other}`);
+      stage.demand(beside === `${at + 1}`, "I29", `a write to another key gave ${beside}`);
+      stage.runFor(400);
+      return replies;
+    });
+    stage.demand(long() === "1 0", "I29", `the long operation gave ${long()}`);
+    const counts = short.map((replies) => Number(replies())).sort((a, b) => a - b);
+    stage.demand(
+      counts.every((count, at) => count === at + 2),
+      "I29",
+      `the other increments gave ${counts}`,
+    );
+  },
+};
+
+const split: Directed = {
+  name: "long-step-through-split",
+  rule: "§16 a long operation ends with its primary's epoch, and runs again at the new owner",
+  script(stage) {
+    const { shard, primary } = castOf(stage);
+    const [key] = pairIn(stage, shard);
+    settle(stage);
+    primary.longStepMs = 4000;
+    const replies = start(stage, primary, [longIncrement(key)]);
+    stage.runFor(50);
+    primary.longStepMs = 10;
+    stage.split(shard, Math.max(slotOf(utf8(key)), stage.shard(shard).slots.lo + 1));
+    const seen = `${replies()} ${run(stage, primary, `GET ${key}`)}`;
+    stage.demand(seen === "1 0 1", "I29", `an increment during a split gave ${seen}`);
+  },
+};
+
+const ordered: Directed = {
+  name: "queued-steps-in-order",
+  rule: "§16 queued steps take effect once and in order, also when a batch gets no response",
+  script(stage) {
+    const { shard, primary } = castOf(stage);
+    const [key] = pairIn(stage, shard);
+    const [proxy = primary] = stage.others(primary);
+    settle(stage);
+    const short = Array.from({ length: 4 }, () => step(`INCR ${key}`));
+    const mixed = start(stage, proxy, [...short, longIncrement(key), ...short], new RequestQueue());
+    stage.demand(mixed() === "1 2 3 4 5 0 6 7 8 9", "I16", `a pipeline gave ${mixed()}`);
+
+    const queue = new RequestQueue();
+    const first = start(stage, proxy, short.slice(0, 1), queue);
+    const batch = start(stage, proxy, short, queue);
+    first();
+    const lost = stage.drop({ from: primary, to: proxy, kind: "answer" });
+    stage.runFor(500);
+    lost.release();
+    stage.demand(batch() === "11 12 13 14", "I16", `a repeated batch gave ${batch()}`);
+  },
+};
+
+export const longStepScenarios: readonly Directed[] = [validated, contended, split, ordered];

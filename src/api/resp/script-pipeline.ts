@@ -1,0 +1,52 @@
+// Lets a connection start its next script or transaction before the previous one has a reply. Their
+// steps share a queue, which keeps them in order (service/ordered-requests.ts). That is possible
+// for requests that know all their steps at the start; any other waits for the earlier replies.
+
+import { keysOf } from "../../redis/commands/command.js";
+import type { Args } from "../../redis/types/args.js";
+import { RequestQueue } from "../../service/request-context.js";
+import { type Client, type Command, isClientCommand, type Queued } from "./client.js";
+import { isScript } from "./commands/scripting.js";
+import { bulkCommandsMin } from "./transaction-plan.js";
+
+/** Requests in flight. Their replies are buffered, so this also bounds the client's memory. */
+const inFlightMax = 64;
+
+export class ScriptPipeline {
+  readonly queue = new RequestQueue();
+  inFlight = 0;
+
+  /** Whether a request has to wait for those in flight. */
+  holdsUp(client: Client, command: Command, words: Args): boolean {
+    if (this.inFlight === 0 || command.name === "multi") return false;
+    return this.inFlight >= inFlightMax || !mayQueue(client, command, words);
+  }
+}
+
+/** Whether a request is a script or transaction whose steps can be queued. */
+export function mayQueue(client: Client, command: Command, words: Args): boolean {
+  if (command.name !== "exec" && !isScript(command)) return false;
+  const { namespace, tracker, transaction, services } = client;
+  const { slots, imports } = services.data.options;
+  if (tracker !== undefined || imports.phaseOf(namespace) !== undefined) return false;
+  if (client.database > 0 && services.databases.isUnused(namespace)) return false;
+  const isOneSlot = slots.homeOf(namespace) !== undefined;
+  if (command.name === "exec") {
+    if (transaction === undefined || client.watched.length > 0) return false;
+    return (
+      (isOneSlot || transaction.queued.length < bulkCommandsMin) &&
+      transaction.queued.every(isOneSlotCommand)
+    );
+  }
+  if (isOneSlot) return true;
+  // A script without keys finds its slot by a first attempt.
+  const keys = keysOf(command, words);
+  if (!keys[0]?.length) return false;
+  return keys.length === 1 || new Set(keys.map(slots.slotsOf(namespace))).size === 1;
+}
+
+function isOneSlotCommand({ command, words }: Queued): boolean {
+  if (isClientCommand(command)) return false;
+  const keys = keysOf(command, words).length;
+  return keys === 1 || (keys > 1 && command.spread === undefined);
+}

@@ -1,0 +1,284 @@
+// The items as a long operation sees them from the background thread (PROTOCOL §16). It fetches
+// what it reads from the primary and buffers its writes, which the primary validates and commits.
+
+import { pooledBytes } from "../../base/byte-pool.js";
+import { byteText } from "../../base/bytes.js";
+import { hash32 } from "../../base/hash.js";
+import { demand } from "../../model/argument-check.js";
+import { CacheError } from "../../model/cache-error.js";
+import type { TtlChoice } from "../../model/data-request.js";
+import type { Sequence, ShardTime } from "../../model/ids.js";
+import { limits } from "../../model/limits.js";
+import {
+  type Fetch,
+  type Fetched,
+  fetchRequest,
+  fetchResponse,
+  type LongJob,
+  type LongOutcome,
+  type LongWrite,
+  longJob,
+  longOutcome,
+} from "../../model/long-steps/messages.js";
+import { pageNumberIn, pagesId } from "../../model/page-key.js";
+import { slotOf } from "../../model/slot.js";
+import type {
+  StepItem,
+  StepItems,
+  StepPages,
+  StepProgram,
+  StepWait,
+  StepWrite,
+} from "../../model/step.js";
+import { checkKey, checkTtl, checkValue } from "./request-check.js";
+import { DraftPages } from "./step-pages.js";
+import { readOnly, sizeOf, tooManyBytes, tooManyKeys } from "./step-view.js";
+import { expiresAt } from "./ttl.js";
+
+/** Bytes that one operation may copy to the thread. */
+const fetchedBytesMax = 256 * 1024 * 1024;
+
+/** Runs a job and returns its outcome. @param fetch blocks until the primary has responded */
+export function runDetached(
+  program: StepProgram,
+  encoded: Uint8Array,
+  fetch: (request: Uint8Array) => Uint8Array,
+): Uint8Array {
+  const job = longJob.decode(encoded);
+  let fetchedBytes = 0;
+  const view = new DetachedView(job, (request) => {
+    const response = fetch(fetchRequest.encode(request));
+    fetchedBytes += response.length;
+    if (fetchedBytes > fetchedBytesMax) {
+      throw new CacheError(
+        "ITEM_TOO_LARGE",
+        `the operation reads more than ${fetchedBytesMax} bytes`,
+      );
+    }
+    const fetched = fetchResponse.decode(response);
+    if (fetched.kind === "error") throw new CacheError(fetched.code, fetched.message);
+    return fetched;
+  });
+  try {
+    return longOutcome.encode(view.outcome(program(job.call, view)));
+  } catch (error) {
+    if (!(error instanceof CacheError)) throw error;
+    return longOutcome.encode({ kind: "error", code: error.code, message: error.message });
+  }
+}
+
+/** One key. The stored item is fetched on first use, so a blind write locks nothing. */
+class Entry implements StepItem {
+  readonly key: Uint8Array;
+  /** The following four have the meaning that they have in {@link LongWrite}. */
+  isDeleted = false;
+  written: Uint8Array | undefined = undefined;
+  tags: readonly string[] | undefined = undefined;
+  expiry: ShardTime | undefined = undefined;
+  pages: DraftPages | undefined = undefined;
+  readonly #fetch: (request: Fetch) => Fetched;
+  #fetched: Fetched | undefined;
+  #value: Uint8Array | undefined;
+
+  constructor(key: Uint8Array, fetch: (request: Fetch) => Fetched) {
+    this.key = key;
+    this.#fetch = fetch;
+  }
+
+  /** The item before the operation. */
+  get stored(): Extract<Fetched, { kind: "item" }> | undefined {
+    this.#fetched ??= this.#fetch({ kind: "item", key: this.key });
+    return this.#fetched.kind === "item" ? this.#fetched : undefined;
+  }
+
+  get isReplaced(): boolean {
+    return this.isDeleted || this.written !== undefined;
+  }
+
+  get exists(): boolean {
+    return (this.isReplaced ? this.written : this.stored) !== undefined;
+  }
+
+  get value(): Uint8Array {
+    if (this.written !== undefined) return this.written;
+    this.#value ??= this.stored?.value ?? contentsOf(this.#fetch({ kind: "value", key: this.key }));
+    if (this.#value === undefined) throw new CacheError("INTERNAL", "an item has no value");
+    return this.#value;
+  }
+
+  get version(): Sequence {
+    return (this.isReplaced ? 0 : (this.stored?.version ?? 0)) as Sequence;
+  }
+
+  get expiresAt(): ShardTime {
+    return this.expiry ?? this.stored?.expiresAt ?? (0 as ShardTime);
+  }
+
+  get bytes(): number {
+    return this.isReplaced ? 0 : (this.stored?.bytes ?? 0);
+  }
+
+  get frequency(): number {
+    return this.isDeleted ? 0 : (this.stored?.frequency ?? 0);
+  }
+}
+
+function contentsOf(fetched: Fetched): Uint8Array | undefined {
+  return fetched.kind === "contents" ? fetched.value : undefined;
+}
+
+/** Checks the limits that bound its memory. The commit checks all of them. */
+class DetachedView implements StepItems {
+  readonly namespace: StepItems["namespace"];
+  readonly key: Uint8Array;
+  readonly now: ShardTime;
+  readonly last: Sequence;
+  readonly hasWaited: boolean;
+  readonly hasPages = true;
+  readonly mayDefer = false;
+  readonly #isRead: boolean;
+  readonly #fetch: (request: Fetch) => Fetched;
+  readonly #entries = new Map<string, Entry>();
+  /** The keys that pages belonged to before the operation; RENAME moves them. */
+  readonly #owners = new Map<DraftPages, Uint8Array>();
+  #bytes = 0;
+  #awaits: StepWait | undefined;
+  #allowsManyKeys = false;
+
+  constructor(job: LongJob, fetch: (request: Fetch) => Fetched) {
+    this.namespace = job.namespace;
+    this.key = job.key;
+    this.now = job.now;
+    this.last = job.last;
+    this.hasWaited = job.hasWaited;
+    this.#isRead = job.isRead;
+    this.#fetch = fetch;
+  }
+
+  get(key: Uint8Array): StepItem | undefined {
+    const entry = this.#entryOf(key);
+    return entry.exists ? entry : undefined;
+  }
+
+  set(key: Uint8Array, value: Uint8Array, { ttl, tags, pages }: StepWrite): void {
+    const entry = this.#entryForWrite(key);
+    demand(checkValue(value));
+    this.#count(value.length - (entry.written?.length ?? 0));
+    if (ttl !== "keep" || !entry.exists) {
+      entry.expiry = this.#expiryOf(key, ttl === "keep" ? "default" : ttl);
+      entry.tags = tags;
+    }
+    entry.written = value;
+    entry.pages = pages as DraftPages | undefined;
+  }
+
+  delete(key: Uint8Array): boolean {
+    const entry = this.#entryForWrite(key);
+    const existed = entry.exists;
+    entry.isDeleted = true;
+    entry.written = undefined;
+    entry.expiry = undefined;
+    entry.pages = undefined;
+    return existed;
+  }
+
+  expire(key: Uint8Array, ttl: TtlChoice): boolean {
+    const entry = this.#entryForWrite(key);
+    if (entry.exists) entry.expiry = this.#expiryOf(key, ttl);
+    return entry.exists;
+  }
+
+  pages(key: Uint8Array): StepPages | undefined {
+    const entry = this.#entryOf(key);
+    if (entry.pages !== undefined || entry.isReplaced || !entry.stored?.hasPages)
+      return entry.pages;
+    entry.pages = this.#draftPages((pageKey) =>
+      contentsOf(this.#fetch({ kind: "page", key, page: pageNumberIn(pageKey) })),
+    );
+    this.#owners.set(entry.pages, key);
+    return entry.pages;
+  }
+
+  newPages(): StepPages {
+    return this.#draftPages(() => undefined);
+  }
+
+  wait(wait: StepWait): void {
+    this.#awaits = wait;
+  }
+
+  discard(): void {
+    this.#entries.clear();
+    this.#owners.clear();
+    this.#bytes = 0;
+    this.#awaits = undefined;
+  }
+
+  allowManyKeys(): void {
+    this.#allowsManyKeys = true;
+  }
+
+  awaitCopies(): void {
+    throw new CacheError("INTERNAL", "WAIT is never a long operation");
+  }
+
+  outcome(result: Uint8Array): LongOutcome {
+    const writes: LongWrite[] = [];
+    for (const entry of this.#entries.values()) {
+      const { key, isDeleted, written: value, tags, expiry } = entry;
+      if (!entry.isReplaced && expiry === undefined) continue;
+      const pages = value && entry.pages && this.#pageWrites(entry.pages);
+      writes.push({ key, isDeleted, value, tags, expiresAt: expiry, pages });
+    }
+    return {
+      kind: "done",
+      result,
+      writes,
+      awaits: this.#awaits,
+      allowsManyKeys: this.#allowsManyKeys,
+    };
+  }
+
+  #pageWrites(pages: DraftPages): LongWrite["pages"] {
+    const changes = pages.changes().map(({ change }) => change);
+    for (const change of changes) this.#count(sizeOf(change));
+    return { of: this.#owners.get(pages), changes };
+  }
+
+  /** Only the page numbers matter here: the commit determines the id and the footprint. */
+  #draftPages(read: (pageKey: Uint8Array) => Uint8Array | undefined): DraftPages {
+    const id = pagesId(slotOf(this.key), this.last, 0);
+    return new DraftPages({ id, footprint: 0 }, read, pooledBytes);
+  }
+
+  #count(bytes: number): void {
+    this.#bytes += bytes;
+    if (this.#bytes > limits.stepBytesMax) throw tooManyBytes();
+  }
+
+  #entryOf(key: Uint8Array): Entry {
+    const name = byteText(key);
+    let entry = this.#entries.get(name);
+    if (entry !== undefined) return entry;
+    demand(checkKey(key));
+    if (this.#entries.size === limits.respWordsMax) throw tooManyKeys(limits.respWordsMax);
+    entry = new Entry(key, this.#fetch);
+    this.#entries.set(name, entry);
+    return entry;
+  }
+
+  #entryForWrite(key: Uint8Array): Entry {
+    if (this.#isRead) throw readOnly();
+    const entry = this.#entryOf(key);
+    const keysMax = this.#allowsManyKeys ? limits.longStepChangesMax : limits.stepChangesMax;
+    if (this.#entries.size > keysMax) throw tooManyKeys(keysMax);
+    return entry;
+  }
+
+  #expiryOf(key: Uint8Array, ttl: TtlChoice): ShardTime {
+    demand(checkTtl(ttl));
+    const { now, last, namespace } = this;
+    const jitterPct = ttl === "default" ? undefined : 0;
+    return expiresAt({ ttl, jitterPct, config: namespace.config, now, hash: hash32(key), last });
+  }
+}

@@ -1,0 +1,90 @@
+// The messages between a shard's primary and the background thread that runs a long operation
+// (PROTOCOL §16). They never leave the process, so they have no versions.
+
+import {
+  bytes,
+  counter,
+  double,
+  flag,
+  list,
+  message,
+  optional,
+  struct,
+  text,
+  union,
+  type ValueOf,
+} from "../../base/shape.js";
+import { errorCode } from "../cache-error.js";
+import { pageChange } from "../data-record.js";
+import type { Sequence, ShardTime } from "../ids.js";
+import { namespaceConfig } from "../namespace-config.js";
+
+/** Times are by the step's clock. */
+const time = double<ShardTime>();
+
+const job = struct({
+  call: bytes,
+  key: bytes,
+  isRead: flag,
+  hasWaited: flag,
+  now: time,
+  last: counter<Sequence>(),
+  namespace: struct({ name: text(), config: namespaceConfig }),
+});
+export type LongJob = ValueOf<typeof job>;
+export const longJob = message(job);
+
+/** What the thread reads from the shard. */
+const fetch = union({
+  item: struct({ key: bytes }),
+  value: struct({ key: bytes }),
+  page: struct({ key: bytes, page: counter() }),
+});
+export type Fetch = ValueOf<typeof fetch>;
+export const fetchRequest = message(fetch);
+
+const error = struct({ code: errorCode, message: text() });
+
+const fetched = union({
+  missing: struct({}),
+  item: struct({
+    version: counter<Sequence>(),
+    expiresAt: time,
+    bytes: counter(),
+    frequency: counter(),
+    hasPages: flag,
+    /** Absent if it is large: many operations only delete the item. */
+    value: optional(bytes),
+  }),
+  contents: struct({ value: bytes }),
+  error,
+});
+export type Fetched = ValueOf<typeof fetched>;
+export const fetchResponse = message(fetched);
+
+/** The net effect of the operation on one key. */
+const write = struct({
+  key: bytes,
+  /** Whether the key was deleted, before any value was set. */
+  isDeleted: flag,
+  value: optional(bytes),
+  /** The tags of a new item; absent = the stored item is modified. */
+  tags: optional(list(text())),
+  /** 0 = never; absent = unchanged. */
+  expiresAt: optional(time),
+  /** `of` = the key that had these pages before the operation; absent = they are new. */
+  pages: optional(struct({ of: optional(bytes), changes: list(pageChange) })),
+});
+export type LongWrite = ValueOf<typeof write>;
+
+const outcome = union({
+  done: struct({
+    result: bytes,
+    writes: list(write),
+    awaits: optional(struct({ keys: list(bytes), line: text() })),
+    allowsManyKeys: flag,
+  }),
+  error,
+});
+export type LongOutcome = ValueOf<typeof outcome>;
+export const longOutcome = message(outcome);

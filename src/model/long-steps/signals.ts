@@ -1,0 +1,28 @@
+// The two internal errors of long operations (PROTOCOL §16). They are recognized by their text, so
+// that they pass through evaluations and forwarded responses like any other rejection.
+
+import { CacheError } from "../cache-error.js";
+
+/** The cluster version from which the client's node knows how to wait for a long operation. */
+export const longStepsSince = 4;
+
+const exceedsSliceText = "the operation is too long for the main thread";
+const needsTimeText = "the request timed out during a long operation, and has had no effect";
+
+/** Thrown by a program: the step has had no effect, and must run in the background. */
+export function exceedsSlice(): CacheError {
+  return new CacheError("OVERLOADED", exceedsSliceText);
+}
+
+export function isExceedsSlice({ message }: { readonly message: string }): boolean {
+  return message === exceedsSliceText;
+}
+
+/** The request has had no effect: it is a long operation or waits for one, and lacks the time. */
+export function needsTime(): CacheError {
+  return new CacheError("OVERLOADED", needsTimeText);
+}
+
+export function isNeedsTime({ message }: CacheError): boolean {
+  return message === needsTimeText;
+}

@@ -1,0 +1,146 @@
+// Implements the port `StepRunner` with a worker thread, which starts on first use and exits when
+// idle. The thread blocks while the main thread serves its reads, so commands and scripts need no
+// resumable form.
+
+import {
+  MessageChannel,
+  type MessagePort,
+  receiveMessageOnPort,
+  Worker,
+  workerData,
+} from "node:worker_threads";
+import type { StepRun, StepRunner } from "../ports/step-runner.js";
+
+const idleMs = 60_000;
+/**
+ * On a busy node each turn takes milliseconds, and an operation may need thousands of reads. So the
+ * main thread serves them for up to `sliceMs`, as long as each follows within `lingerMs`.
+ */
+const sliceMs = 5;
+const lingerMs = 0.5;
+
+type Message = { readonly bytes: Uint8Array; readonly isOutcome: boolean };
+type LinkParts = {
+  readonly port: MessagePort;
+  readonly sent: Int32Array;
+  readonly received: Int32Array;
+};
+
+/** One end of a message channel that can also be read synchronously. */
+class Link {
+  readonly #parts: LinkParts;
+
+  constructor(parts: LinkParts) {
+    this.#parts = parts;
+  }
+
+  send(bytes: Uint8Array, isOutcome = false): void {
+    const { port, sent } = this.#parts;
+    port.postMessage({ bytes, isOutcome } satisfies Message);
+    Atomics.add(sent, 0, 1);
+    Atomics.notify(sent, 0);
+  }
+
+  /** Blocks for up to `ms`; undefined = nothing has arrived. */
+  poll(ms: number): Message | undefined {
+    const { port, received } = this.#parts;
+    const count = Atomics.load(received, 0);
+    const early = receiveMessageOnPort(port);
+    if (early !== undefined) return early.message;
+    Atomics.wait(received, 0, count, ms);
+    return receiveMessageOnPort(port)?.message;
+  }
+}
+
+type Thread = { readonly worker: Worker; readonly port: MessagePort; readonly link: Link };
+
+export class StepThread implements StepRunner {
+  readonly #program: URL;
+  readonly #heapMbMax: number;
+  #thread: Thread | undefined;
+  #run: StepRun | undefined;
+  #idle: NodeJS.Timeout | undefined;
+
+  /**
+   * @param program a module that calls {@link serveSteps}
+   * @param memoryBytes the node's memory for items, with which the thread's heap limit grows
+   */
+  constructor(program: URL, memoryBytes: number) {
+    this.#heapMbMax = Math.min(2048, 192 + Math.floor(memoryBytes / 2 ** 20 / 8));
+    this.#program = program;
+  }
+
+  start(run: StepRun): { cancel(): void } {
+    clearTimeout(this.#idle);
+    this.#run = run;
+    try {
+      this.#thread ??= this.#spawn();
+      this.#thread.link.send(run.job);
+    } catch (error) {
+      // For example at the container's limit on threads.
+      setImmediate(() => this.#run === run && this.#fail(error as Error));
+    }
+    return { cancel: () => this.#terminate() };
+  }
+
+  #spawn(): Thread {
+    const { port1: port, port2: theirs } = new MessageChannel();
+    const counter = (): Int32Array => new Int32Array(new SharedArrayBuffer(4));
+    const [sent, received] = [counter(), counter()];
+    const worker = new Worker(this.#program, {
+      workerData: { port: theirs, sent: received, received: sent } satisfies LinkParts,
+      transferList: [theirs],
+      resourceLimits: { maxOldGenerationSizeMb: this.#heapMbMax },
+      execArgv: [],
+    });
+    const thread = { worker, port, link: new Link({ port, sent, received }) };
+    worker.on("error", (error) => this.#thread === thread && this.#fail(error)).unref();
+    // A port delivers up to a thousand messages without returning to the event loop.
+    port.on("message", (first: Message) => setImmediate(() => this.#serve(thread, first))).unref();
+    return thread;
+  }
+
+  #serve(thread: Thread, first: Message): void {
+    const run = this.#run;
+    if (this.#thread !== thread || run === undefined) return;
+    const end = performance.now() + sliceMs;
+    let message: Message | undefined = first;
+    while (message?.isOutcome === false) {
+      thread.link.send(run.fetch(message.bytes));
+      message = performance.now() < end ? thread.link.poll(lingerMs) : undefined;
+    }
+    if (message === undefined) return;
+    this.#run = undefined;
+    this.#idle = setTimeout(() => this.#terminate(), idleMs).unref();
+    run.done(message.bytes);
+  }
+
+  #fail(error: Error): void {
+    const run = this.#run;
+    this.#terminate();
+    run?.done(error);
+  }
+
+  #terminate(): void {
+    this.#thread?.port.close();
+    void this.#thread?.worker.terminate();
+    this.#thread = undefined;
+    this.#run = undefined;
+  }
+}
+
+/** The worker thread's main loop. It ends when the main thread terminates it. */
+export function serveSteps(run: (job: Uint8Array, fetch: StepRun["fetch"]) => Uint8Array): never {
+  const link = new Link(workerData);
+  const receive = (): Uint8Array => {
+    for (;;) {
+      const message = link.poll(idleMs);
+      if (message !== undefined) return message.bytes;
+    }
+  };
+  const fetch = (request: Uint8Array): Uint8Array => {
+    link.send(request);
+    return receive();
+  };
+  for (;;) link.send(run(receive(), fetch), true);
+}

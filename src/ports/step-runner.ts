@@ -1,0 +1,15 @@
+// The port for running a long operation beside the node's main thread (PROTOCOL §16). The bytes
+// are the messages of model/long-steps.
+
+export type StepRun = {
+  readonly job: Uint8Array;
+  /** Serves a read of the job, on the node's own thread. */
+  fetch(request: Uint8Array): Uint8Array;
+  /** Called once in a later turn, unless the run is cancelled. An error = the thread has failed. */
+  done(outcome: Uint8Array | Error): void;
+};
+
+export type StepRunner = {
+  /** Starts a run. The previous one must be done or cancelled. */
+  start(run: StepRun): { cancel(): void };
+};

@@ -1,0 +1,212 @@
+// Runs pipelined scripts and transactions strictly in order, without a round trip for each
+// (PROTOCOL §16). Requests that queue up behind a remote one are sent as a batch to a node near
+// their primaries, which runs them one after another.
+//
+// Invariant: a request starts only after its predecessor has a response. If a batch gets no
+// response, this node repeats its requests with the same identities, so each takes effect once even
+// while the other node is still running them.
+
+import { bytes, list, message } from "../base/shape.js";
+import { after, type Instant } from "../base/time.js";
+import type { Executed, Respond } from "../driver/shard/shard-call.js";
+import { CacheError } from "../model/cache-error.js";
+import { type DataRequest, dataRequest, valueBytesOf } from "../model/data-request.js";
+import { IdentitySource } from "../model/identity-source.js";
+import { clientId, type NodeId } from "../model/ids.js";
+import type { Timers } from "../ports/timers.js";
+import type { ClientCache } from "./client-cache.js";
+import type { DataNode } from "./data-node.js";
+import { forwardFormatOf } from "./forward.js";
+import type { ExecuteOptions, QueuedRequest, RequestQueue } from "./request-context.js";
+import { shardOf } from "./request-shard.js";
+
+const batchesSince = 4;
+const batchRequest = message(list(dataRequest), undefined, batchesSince);
+/** The responses to the first requests of the batch. The others have not started. */
+const batchResponse = message(list(bytes));
+const { answer: response } = forwardFormatOf(batchesSince);
+
+/** Bytes of requests or responses after which a batch ends. */
+const batchBytesMax = 512 * 1024;
+/** The time for a batch. No request starts in its second half. */
+const batchMs = 2000;
+/** Milliseconds of local requests after which other work gets a turn. */
+const sliceMs = 5;
+
+export class OrderedRequests implements ClientCache {
+  readonly #node: DataNode;
+  readonly #cache: ClientCache;
+  readonly #timers: Timers;
+  readonly #identities: IdentitySource;
+
+  constructor(node: DataNode, cache: ClientCache, timers: Timers) {
+    this.#node = node;
+    this.#cache = cache;
+    this.#timers = timers;
+    this.#identities = new IdentitySource(clientId(`batch-${node.bootId}`));
+    node.calls.serve("ordered", ({ payload, remaining, reply }) => {
+      this.#serve(batchRequest.decode(payload), after(node.clock.now(), remaining), reply);
+    });
+  }
+
+  execute(request: DataRequest, options: ExecuteOptions, respond: Respond): void {
+    const { queue } = options;
+    if (queue === undefined) {
+      this.#cache.execute(request, options, respond);
+      return;
+    }
+    const now = this.#node.clock.now();
+    queue.waiting.push({ request, options, respond, timeoutMs: options.deadline - now });
+    // ⚑ queue-runs-one-at-a-time
+    if (queue.isRunning) return;
+    queue.isRunning = true;
+    try {
+      this.#runFirst(queue, options, now);
+    } catch (error) {
+      // The listener reports internal errors, and its client may continue.
+      queue.isRunning = false;
+      throw error;
+    }
+  }
+
+  /** @param since when this thread last yielded */
+  #runFirst(queue: RequestQueue, options: ExecuteOptions, since: Instant): void {
+    const first = queue.waiting.shift();
+    if (first === undefined) return;
+    this.#run(first.request, options, (executed) => {
+      this.#respond(first, executed);
+      if (queue.waiting.length === 0) queue.isRunning = false;
+      else this.#continue(since, (from) => this.#advance(queue, from));
+    });
+  }
+
+  /** Calls `done` outside of the shard's own call, so that it may start the next request. */
+  #run(request: DataRequest, options: ExecuteOptions, done: Respond): void {
+    let hasReturned = false;
+    let early: Executed | undefined;
+    this.#cache.execute(request, options, (executed) => {
+      if (hasReturned) this.#timers.soon(() => done(executed));
+      else early = executed;
+    });
+    hasReturned = true;
+    if (early !== undefined) done(early);
+  }
+
+  /** Yields first if the slice is used up. */
+  #continue(since: Instant, next: (since: Instant) => void): void {
+    const { clock } = this.#node;
+    if (clock.now() - since < sliceMs) next(since);
+    else this.#timers.soon(() => next(clock.now()));
+  }
+
+  #advance(queue: RequestQueue, since: Instant): void {
+    if (queue.isClosed) {
+      const error = new CacheError("INDETERMINATE", "the client has disconnected");
+      for (const one of queue.waiting.splice(0)) this.#respond(one, { ok: false, error });
+    }
+    const [first] = queue.waiting;
+    queue.isRunning = first !== undefined;
+    if (first === undefined) return;
+    const to = this.#remotePrimaryOf(first);
+    const batch = to === undefined ? [] : this.#batchFor(to, queue.waiting);
+    if (to !== undefined && batch.length > 1) this.#send(to, batch, queue);
+    else {
+      const deadline = after(this.#node.clock.now(), first.timeoutMs);
+      this.#runFirst(queue, { ...first.options, deadline }, since);
+    }
+  }
+
+  /** undefined = it cannot be part of a batch. A repeated read could see the writes behind it. */
+  #remotePrimaryOf({ request, options }: QueuedRequest): NodeId | undefined {
+    const node = this.#node;
+    if (request.kind !== "step" || request.isRead || options.isRepeated !== undefined)
+      return undefined;
+    const primary = shardOf(node.map(), request)?.primary?.node;
+    if (primary === undefined || primary === node.self || node.isCutOffFrom(primary))
+      return undefined;
+    return node.state.clusterVersion < batchesSince ? undefined : primary;
+  }
+
+  /** The first requests, as far as their primaries are nearer to that node than to this one. */
+  #batchFor(to: NodeId, waiting: readonly QueuedRequest[]): QueuedRequest[] {
+    const { nodes } = this.#node.map();
+    const region = nodes.get(to)?.region;
+    const isAbroad = region !== nodes.get(this.#node.self)?.region;
+    let size = 0;
+    const end = waiting.findIndex((one) => {
+      const primary = this.#remotePrimaryOf(one);
+      size += valueBytesOf(one.request);
+      if (primary === undefined || size > batchBytesMax) return true;
+      return isAbroad ? nodes.get(primary)?.region !== region : primary !== to;
+    });
+    return waiting.slice(0, end < 0 ? undefined : end);
+  }
+
+  #send(to: NodeId, batch: readonly QueuedRequest[], queue: RequestQueue): void {
+    const { calls, clock, metrics } = this.#node;
+    for (const one of batch) {
+      if (one.request.kind !== "step" || one.request.identity !== undefined) continue;
+      // ⚑ batch-has-identities
+      one.request = { ...one.request, identity: this.#identities.next() };
+    }
+    const payload = batchRequest.encodePooled(batch.map(({ request }) => request));
+    const deadline = after(clock.now(), batchMs);
+    const decode = (encoded: Uint8Array): Executed[] =>
+      batchResponse.decode(encoded).map(response.decode);
+    metrics.count("holdfast_forwards_total");
+    calls.call({ to, method: "ordered", payload, deadline, decode }, (outcome) => {
+      const responses = outcome.kind === "answered" ? outcome.answer : [];
+      for (const [at, one] of batch.entries()) {
+        const executed = responses[at];
+        if (executed?.ok === true) {
+          queue.waiting.shift();
+          one.options.past?.answered(one.request, executed.reply);
+          this.#respond(one, executed);
+        } else if (executed !== undefined || outcome.kind !== "answered") {
+          // It is retried alone, with the full deadline and the usual failover handling.
+          const isUnknown =
+            executed?.ok === false
+              ? executed.error.outcome !== "refused"
+              : outcome.kind !== "unsent";
+          one.options = { ...one.options, isRepeated: isUnknown };
+        }
+      }
+      this.#continue(clock.now(), (since) => this.#advance(queue, since));
+    });
+  }
+
+  #respond({ request, respond }: QueuedRequest, executed: Executed): void {
+    const identity = request.kind === "step" ? request.identity : undefined;
+    if (identity?.clientId === this.#identities.clientId)
+      this.#identities.conclude(identity.requestSeq);
+    respond(executed);
+  }
+
+  /** Runs another node's batch up to its first error. */
+  #serve(
+    requests: readonly DataRequest[],
+    end: Instant,
+    reply: (payload: Uint8Array) => void,
+  ): void {
+    const { clock } = this.#node;
+    // The response must arrive before the sender gives up.
+    const options = { deadline: after(end, -batchMs / 4), mayForward: true, epoch: 0 };
+    const responses: Uint8Array[] = [];
+    let size = 0;
+    const run = (since: Instant): void => {
+      const request = requests[responses.length];
+      if (request === undefined) return;
+      this.#run(request, options, (executed) => {
+        const encoded = response.encodePooled(
+          executed.ok ? executed : { shard: undefined, ...executed },
+        );
+        size += encoded.length;
+        const isLast = responses.push(encoded) === requests.length || !executed.ok;
+        if (isLast || size > batchBytesMax || clock.now() > end - batchMs / 2) {
+          reply(batchResponse.encodePooled(responses));
+        } else this.#continue(since, run);
+      });
+    };
+    run(clock.now());
+  }
+}

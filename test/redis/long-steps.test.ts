@@ -1,0 +1,132 @@
+// Long operations: the background thread gives the same results as the main thread, and the node
+// serves other requests meanwhile.
+
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { utf8 } from "../../src/base/bytes.js";
+import { runDetached } from "../../src/cache/write/detached-view.js";
+import { ReadSet } from "../../src/driver/shard/read-set.js";
+import {
+  fetchRequest,
+  fetchResponse,
+  longJob,
+  longOutcome,
+} from "../../src/model/long-steps/messages.js";
+import { defaultNamespaceConfig } from "../../src/model/namespace-config.js";
+import { payloadBytes, type StepProgram } from "../../src/model/step.js";
+import { createStepProgram } from "../../src/redis/executor.js";
+import { decodeResult, PreparedCall } from "../../src/redis/steps.js";
+import { bytesOf, textOf } from "../../src/redis/types/args.js";
+import { build } from "../built-programs.js";
+import { LoneShard } from "../cache/lone-shard.js";
+import { generateEpisode } from "./differential/episodes.js";
+import { families } from "./differential/generators.js";
+import { type RedisNode, startRedisNode } from "./redis-node.js";
+import { stillWorld } from "./step-world.js";
+
+/** Runs every call through the detached view and its commit. */
+function detached(program: StepProgram): StepProgram {
+  return (payload, items) => {
+    const { key, hasWaited, now, last } = items;
+    const namespace = {
+      name: "n",
+      config: { ...defaultNamespaceConfig, ...items.namespace.config },
+    };
+    const job = {
+      call: payloadBytes(payload),
+      key,
+      isRead: false,
+      hasWaited,
+      now,
+      last,
+      namespace,
+    };
+    const reads = new ReadSet();
+    const outcome = runDetached(program, longJob.encode(job), (request) =>
+      fetchResponse.encode(reads.fetch(fetchRequest.decode(request), items)),
+    );
+    items.discard();
+    return reads.commit(longOutcome.decode(outcome), items);
+  };
+}
+
+function transact(shard: LoneShard, commands: readonly (readonly string[])[]): string[] {
+  const tag = utf8("{k}");
+  const work = { kind: "commands", commands: commands.map((one) => one.map(bytesOf)) } as const;
+  const call = new PreparedCall({ version: 2, watched: [], isKept: false, work, tag }, 4);
+  const rest = { isRead: false, writeConcern: undefined, identity: undefined } as const;
+  const evaluation = shard.send({ kind: "step", namespace: "n", key: tag, call, ...rest });
+  if (evaluation.kind === "refuse") return [evaluation.message];
+  const result = evaluation.kind === "apply" ? evaluation.step?.result : evaluation.result;
+  return decodeResult(result ?? new Uint8Array(0)).replies.map(textOf);
+}
+
+it.each(Object.keys(families))("runs generated %s commands alike in the background", (family) => {
+  const [main, background] = [
+    createStepProgram(stillWorld()),
+    detached(createStepProgram(stillWorld())),
+  ].map((steps) => new LoneShard({ steps })) as [LoneShard, LoneShard];
+  // The background thread reads items more often.
+  const commands = [1, 2]
+    .flatMap((seed) => generateEpisode(family, seed).steps.flatMap((step) => step.commands))
+    .filter(([, part]) => part?.toUpperCase() !== "FREQ");
+  for (let at = 0; at < commands.length; at += 4) {
+    const some = commands.slice(at, at + 4);
+    expect(transact(background, some)).toEqual(transact(main, some));
+  }
+  expect(background.digest()).toEqual(main.digest());
+});
+
+describe("a node", () => {
+  let node: RedisNode;
+  beforeAll(async () => {
+    build();
+    node = await startRedisNode();
+  });
+  afterAll(() => node[Symbol.asyncDispose]());
+  const numbers = Array.from({ length: 10_000 }, (_, at) => String(at));
+
+  it("serves other keys during a long script, and loses no write to the script's key", async () => {
+    const [slow, quick] = [node.client(), node.client()];
+    const script = `
+      local before = tonumber(redis.call('GET', KEYS[1]) or 0)
+      for i = 1, 2000000 do end
+      redis.call('SET', KEYS[1], before + 1000000)`;
+    let isDone = false;
+    const long = slow.eval(script, 1, "{a}n").finally(() => {
+      isDone = true;
+    });
+    const countUp = async (client: typeof quick, key: string): Promise<number> => {
+      let count = 0;
+      for (; !isDone; count++) await client.incr(key);
+      return count;
+    };
+    const [same, other] = await Promise.all([
+      countUp(node.client(), "{a}n"),
+      countUp(quick, "{a}other"),
+      long,
+    ]);
+    expect(other).toBeGreaterThan(3);
+    expect(await quick.get("{a}n")).toBe(String(1_000_000 + same));
+  });
+
+  it("keeps a pipeline in order around long writes, long reads and reads in parts", async () => {
+    const pipeline = node
+      .client()
+      .pipeline()
+      .rpush("l", ...numbers)
+      .llen("l")
+      .sort("l", "LIMIT", 0, 1, "DESC")
+      .rpop("l")
+      .lrange("l", 0, -1)
+      .del("l");
+    const replies = (await pipeline.exec())?.map(([error, reply]) => error ?? reply);
+    expect(replies).toEqual([10_000, 10_000, ["9999"], "9999", numbers.slice(0, -1), 1]);
+  });
+
+  it("undoes a long script that fails", async () => {
+    const redis = node.client();
+    const script = "for i = 1, 5000 do redis.call('SADD', KEYS[1], i) end error('late')";
+    await expect(redis.eval(script, 1, "s")).rejects.toThrow("late");
+    expect(await redis.exists("s")).toBe(0);
+  });
+});
