@@ -24,6 +24,7 @@ const longFiles = {
     // Clusters of real processes under faults, and programs of others beside them.
     "test/integration/**/*.test.ts",
     "test/import/**/*.test.ts",
+    "test/deployment/releases.test.ts",
     "test/queues/**/*.test.ts",
     "test/server/{documented-fields,local-cluster,processes,reload}.test.ts",
     "test/redis/{like-redis,large-steps}.test.ts",

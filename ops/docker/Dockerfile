@@ -15,7 +15,7 @@ COPY --from=build /usr/local/bin/node /usr/local/bin/node
 COPY --from=build /opt/holdfast/package.json /opt/holdfast/package.json
 COPY --from=build /opt/holdfast/node_modules /opt/holdfast/node_modules
 COPY --from=build /opt/holdfast/dist /opt/holdfast/dist
-COPY ops/docker/leave.mjs ops/docker/ready.mjs ops/docker/zone.mjs /opt/holdfast/
+COPY ops/docker/*js /opt/holdfast/
 RUN useradd --uid 10001 --no-create-home --shell /usr/sbin/nologin holdfast \
   && install --directory --owner=holdfast --group=holdfast /var/lib/holdfast \
   && ln -s /opt/holdfast/dist/src/server/main.js /usr/local/bin/holdfast \

@@ -1,6 +1,7 @@
 # A three-node development cluster on one host: docker compose -f ops/docker/compose.yaml up
-# Applications on the same network connect to cache-1:7401. TLS and authentication are off, so
-# anyone on that network has full access.
+# On the host, connect to 127.0.0.1:7401 (SDK, cachectl), :7451 (Redis) or :7501 (HTTP); in other
+# containers, to the same ports of cache-1. TLS and authentication are off, so the ports are
+# published on loopback only.
 
 x-node: &node
   image: holdfast
@@ -12,7 +13,7 @@ x-node: &node
   command:
     - exec holdfast --insecure
       --id "$$HOSTNAME" --advertise "$$HOSTNAME:7401"
-      --listen 0.0.0.0:7401 --http 0.0.0.0:7501
+      --listen 0.0.0.0:7401 --http 0.0.0.0:7501 --redis-proxy 0.0.0.0:7451
       --voters cache-1@cache-1:7401,cache-2@cache-2:7401,cache-3@cache-3:7401
       --data /var/lib/holdfast --memory 256mb
   restart: unless-stopped
@@ -24,17 +25,17 @@ services:
     <<: *node
     hostname: cache-1
     volumes: ["cache-1:/var/lib/holdfast"]
-    ports: ["127.0.0.1:7501:7501"]
+    ports: ["127.0.0.1:7401:7401", "127.0.0.1:7451:7451", "127.0.0.1:7501:7501"]
   cache-2:
     <<: *node
     hostname: cache-2
     volumes: ["cache-2:/var/lib/holdfast"]
-    ports: ["127.0.0.1:7502:7501"]
+    ports: ["127.0.0.1:7402:7401", "127.0.0.1:7452:7451", "127.0.0.1:7502:7501"]
   cache-3:
     <<: *node
     hostname: cache-3
     volumes: ["cache-3:/var/lib/holdfast"]
-    ports: ["127.0.0.1:7503:7501"]
+    ports: ["127.0.0.1:7403:7401", "127.0.0.1:7453:7451", "127.0.0.1:7503:7501"]
 
 volumes:
   cache-1:

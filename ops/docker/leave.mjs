@@ -2,8 +2,8 @@
 // scaled away, it waits up to SECONDS while the controller drains and removes the node, which then
 // exits. For any other termination it returns immediately.
 import { spawnSync } from "node:child_process";
-import { readFile } from "node:fs/promises";
 import { setTimeout as delay } from "node:timers/promises";
+import { fetchObject } from "./kubernetes.js";
 
 const [namespace, name, seconds] = process.argv.slice(2);
 const ordinal = Number(process.env.POD_NAME.slice(name.length + 1));
@@ -14,17 +14,15 @@ const notReadyMsMax = 20_000;
 
 /** undefined = the API is unavailable; the controller then removes the node after it exits. */
 async function replicas() {
-  const url = `https://kubernetes.default.svc/apis/apps/v1/namespaces/${namespace}/statefulsets/${name}`;
+  const path = `/apis/apps/v1/namespaces/${namespace}/statefulsets/${name}`;
   for (let attempt = 0; attempt < 3; attempt++) {
     try {
-      const token = await readFile("/var/run/secrets/kubernetes.io/serviceaccount/token", "utf8");
-      const headers = { authorization: `Bearer ${token.trim()}` };
-      const answer = await fetch(url, { headers, signal: AbortSignal.timeout(3000) });
+      const answer = await fetchObject(path, 3000);
       if (answer.status === 404) return undefined;
       if (answer.ok) return (await answer.json()).spec.replicas;
-      process.stderr.write(`${url}: ${answer.status}\n`);
+      process.stderr.write(`${path}: ${answer.status}\n`);
     } catch (error) {
-      process.stderr.write(`${url}: ${error.cause ?? error}\n`);
+      process.stderr.write(`${path}: ${error.cause ?? error}\n`);
     }
     await delay(500);
   }

@@ -6,8 +6,10 @@ import { setTimeout as delay } from "node:timers/promises";
 
 const [detail, seconds = "0"] = process.argv.slice(2);
 const path = detail === undefined ? "/readyz" : `/readyz/${detail}`;
+/** Set HEALTHCHECK_HOST if the node listens on one address only. */
+const host = process.env.HEALTHCHECK_HOST || "127.0.0.1";
 /** The connection stays in this container, so the certificate's names do not matter. */
-const target = { host: "127.0.0.1", port: 7501, path, timeout: 2000, rejectUnauthorized: false };
+const target = { host, port: 7501, path, timeout: 2000, rejectUnauthorized: false };
 
 /** The response's status and body; the status is 0 if there is no response. */
 function ask(how) {

@@ -10,7 +10,8 @@ imagePullSecrets: []
 name: ""
 
 # Number of pods, at least 3. Shards are rebalanced automatically when it changes. 0 stops the
-# cluster and keeps its data; restart it with the previous number.
+# cluster and keeps its data; restart it with the previous number. If it is unchanged or null, an
+# upgrade keeps the current count.
 replicas: 3
 
 # Initial shard count: at least four per pod at the largest expected size. 16 shards are faster.
@@ -25,10 +26,18 @@ memoryMb: 1024
 # leases.
 cpu: "1"
 
-# Volume size. A node writes a checkpoint of its items on shutdown. Immutable after installation.
-storage: 4Gi
+# Time for a node to write a checkpoint of its items on shutdown. 0 derives it from memoryMb.
+stopSeconds: 0
+# Volume size. Empty derives it from memoryMb. Immutable after installation.
+storage: ""
 # Empty uses the default storage class.
 storageClass: ""
+
+# Namespaces, cluster settings and roles in the format of `cachectl export`, inline or with
+# --set-file policy=policy.yaml. Applied after every installation, upgrade and rollback.
+policy: null
+# Delete the namespaces and users that the policy does not list, as `cachectl apply --prune` does.
+prunePolicy: false
 
 tls:
   # If false, anyone who can reach a pod has full read and write access.
@@ -40,6 +49,8 @@ tls:
   # client-admin.key.
   adminSecret: ""
 clusterDomain: cluster.local
+# URL of the Kubernetes API for the controller and hooks. Empty uses https://kubernetes.default.svc.
+kubernetesApi: ""
 
 # If true, a pod's zone is its host's topology.kubernetes.io/zone label; reading it requires a
 # ClusterRole. If false, each host is its own zone.

@@ -100,6 +100,44 @@ rules:
     resources: ["statefulsets"]
     resourceNames: ["cache"]
     verbs: ["get"]
+  # Every pod that the StatefulSet can have, since `kubectl scale` does not update this role.
+  - apiGroups: [""]
+    resources: ["pods"]
+    resourceNames: [
+      cache-0, cache-1, cache-2, cache-3, cache-4, cache-5, cache-6, cache-7,
+      cache-8, cache-9, cache-10, cache-11, cache-12, cache-13, cache-14, cache-15,
+      cache-16, cache-17, cache-18, cache-19, cache-20, cache-21, cache-22, cache-23,
+      cache-24, cache-25, cache-26, cache-27, cache-28, cache-29, cache-30, cache-31,
+      cache-32, cache-33, cache-34, cache-35, cache-36, cache-37, cache-38, cache-39,
+      cache-40, cache-41, cache-42, cache-43, cache-44, cache-45, cache-46, cache-47,
+      cache-48, cache-49, cache-50, cache-51, cache-52, cache-53, cache-54, cache-55,
+      cache-56, cache-57, cache-58, cache-59, cache-60, cache-61, cache-62, cache-63,
+      cache-64, cache-65, cache-66, cache-67, cache-68, cache-69, cache-70, cache-71,
+      cache-72, cache-73, cache-74, cache-75, cache-76, cache-77, cache-78, cache-79,
+      cache-80, cache-81, cache-82, cache-83, cache-84, cache-85, cache-86, cache-87,
+      cache-88, cache-89, cache-90, cache-91, cache-92, cache-93, cache-94, cache-95,
+      cache-96, cache-97, cache-98, cache-99, cache-100, cache-101, cache-102, cache-103,
+      cache-104, cache-105, cache-106, cache-107, cache-108, cache-109, cache-110, cache-111,
+      cache-112, cache-113, cache-114, cache-115, cache-116, cache-117, cache-118, cache-119,
+      cache-120, cache-121, cache-122, cache-123, cache-124, cache-125, cache-126, cache-127,
+      cache-128, cache-129, cache-130, cache-131, cache-132, cache-133, cache-134, cache-135,
+      cache-136, cache-137, cache-138, cache-139, cache-140, cache-141, cache-142, cache-143,
+      cache-144, cache-145, cache-146, cache-147, cache-148, cache-149, cache-150, cache-151,
+      cache-152, cache-153, cache-154, cache-155, cache-156, cache-157, cache-158, cache-159,
+      cache-160, cache-161, cache-162, cache-163, cache-164, cache-165, cache-166, cache-167,
+      cache-168, cache-169, cache-170, cache-171, cache-172, cache-173, cache-174, cache-175,
+      cache-176, cache-177, cache-178, cache-179, cache-180, cache-181, cache-182, cache-183,
+      cache-184, cache-185, cache-186, cache-187, cache-188, cache-189, cache-190, cache-191,
+      cache-192, cache-193, cache-194, cache-195, cache-196, cache-197, cache-198, cache-199,
+      cache-200, cache-201, cache-202, cache-203, cache-204, cache-205, cache-206, cache-207,
+      cache-208, cache-209, cache-210, cache-211, cache-212, cache-213, cache-214, cache-215,
+      cache-216, cache-217, cache-218, cache-219, cache-220, cache-221, cache-222, cache-223,
+      cache-224, cache-225, cache-226, cache-227, cache-228, cache-229, cache-230, cache-231,
+      cache-232, cache-233, cache-234, cache-235, cache-236, cache-237, cache-238, cache-239,
+      cache-240, cache-241, cache-242, cache-243, cache-244, cache-245, cache-246, cache-247,
+      cache-248, cache-249, cache-250, cache-251, cache-252, cache-253, cache-254, cache-255,
+      ]
+    verbs: ["get", "delete"]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -157,7 +195,7 @@ spec:
       port: 7501
 
 ---
-# Drains and removes nodes after a scale-down. The cluster keeps serving without it.
+# Rolls out updates, and removes nodes after a scale-down. The cluster keeps serving without it.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -176,7 +214,7 @@ spec:
   template:
     metadata:
       labels:
-        app: cache-controller
+        app: "cache-controller"
     spec:
       serviceAccountName: cache-controller
       enableServiceLinks: false
@@ -238,12 +276,17 @@ metadata:
   labels:
     app.kubernetes.io/name: holdfast
     app.kubernetes.io/instance: "cache"
+  annotations:
+    holdfast/configured-replicas: "3"
 spec:
   serviceName: "cache"
   replicas: 3
-  # No pod becomes ready without a quorum, so they start in parallel. Updates are still one at a
-  # time.
+  # No pod becomes ready without a quorum, so they start in parallel.
   podManagementPolicy: Parallel
+  # The controller replaces outdated pods. Kubernetes would do so even while another pod is down.
+  updateStrategy:
+    type: OnDelete
+    rollingUpdate: null
   selector:
     matchLabels:
       app: "cache"
@@ -253,7 +296,7 @@ spec:
         app: "cache"
     spec:
       serviceAccountName: "cache"
-      # Covers draining, waiting for missing replicas (20 s), and --stop-timeout (25 s).
+      # Covers draining, waiting for missing replicas (20 s), and --stop-timeout.
       terminationGracePeriodSeconds: 675
       enableServiceLinks: false
       securityContext:
@@ -348,6 +391,7 @@ spec:
             - --rejoin
             - --shards=64
             - --memory=1024mb
+            - --stop-timeout=25s
             - --listen=0.0.0.0:7401
             - --advertise=$(POD_NAME).cache.holdfast.svc:7401
             - --http=0.0.0.0:7501

@@ -45,7 +45,7 @@ export class CertificateSecrets {
     this.#options = options;
   }
 
-  /** Issues what is missing or in the last third of its life; writes nothing otherwise. */
+  /** Issues certificates that are missing, lack a host name or are in their last third. */
   async step(replicas: number): Promise<void> {
     const { api, name } = this.#options;
     const authority = await this.#authority(await api.secret(`${name}-authority`));
@@ -86,7 +86,7 @@ export class CertificateSecrets {
     const changes: Record<string, string> = {};
     if (secret.files["ca.pem"] !== authority.bundle) changes["ca.pem"] = authority.bundle;
     for (const [file, subject] of subjects) {
-      if (this.#isGood(secret.files, file, authority)) continue;
+      if (this.#isGood(secret.files, file, subject, authority)) continue;
       const { cert, key } = await this.#options.issue(authority, subject);
       changes[`${file}.pem`] = cert;
       changes[`${file}.key`] = key;
@@ -96,12 +96,20 @@ export class CertificateSecrets {
     this.#options.onWritten(secret.name, Object.keys(changes));
   }
 
-  #isGood(files: SecretFiles, file: string, { trusted, hasSpread }: Authority): boolean {
+  #isGood(
+    files: SecretFiles,
+    file: string,
+    subject: Subject,
+    { trusted, hasSpread }: Authority,
+  ): boolean {
     const [certificate] = certificatesIn(files[`${file}.pem`]);
     if (certificate === undefined || files[`${file}.key`] === undefined) return false;
     const signer = trusted.find((one) => certificate.verify(one.publicKey));
     if (signer === undefined) return false;
     if (signer !== trusted[0]) return !hasSpread;
+    const names = certificate.subjectAltName?.split(", ") ?? [];
+    const hosts = subject.kind === "node" ? subject.hosts : [];
+    if (!hosts.every((host) => names.includes(`DNS:${host}`))) return false;
     const [from, to] = [Date.parse(certificate.validFrom), Date.parse(certificate.validTo)];
     // No certificate outlives its authority, so a new one would gain nothing.
     return to >= Date.parse(signer.validTo) || this.#options.now() < to - (to - from) / 3;

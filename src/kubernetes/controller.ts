@@ -1,15 +1,17 @@
-// The Kubernetes controller's reconciliation loop: issues certificates and removes nodes after a
-// scale-down. It can be restarted at any time, and the cluster keeps serving without it.
+// The Kubernetes controller's reconciliation loop: issues certificates, removes nodes after a
+// scale-down, and rolls out updates. It can be restarted at any time, and the cluster keeps serving
+// without it.
 
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { CacheClient } from "../sdk/index.js";
+import { type AdminClient, CacheClient } from "../sdk/index.js";
 import type { KubernetesApi } from "./api.js";
 import type { CertificateSecrets } from "./certificate-secrets.js";
+import type { RollingUpdate } from "./rolling-update.js";
 import type { ScaleDown } from "./scale-down.js";
 
 export type ControllerOptions = {
-  readonly api: Pick<KubernetesApi, "replicas">;
+  readonly api: Pick<KubernetesApi, "statefulSet">;
   /** The StatefulSet's name. */
   readonly name: string;
   readonly endpoints: readonly string[];
@@ -18,6 +20,7 @@ export type ControllerOptions = {
   /** undefined = somebody else makes the certificates. */
   readonly certificates: CertificateSecrets | undefined;
   readonly scaleDown: ScaleDown;
+  readonly rollingUpdate: RollingUpdate;
   /** Called when a task begins to fail, fails for another reason, or works again (no reason). */
   readonly onTrouble: (task: string, reason: string | undefined) => void;
 };
@@ -38,15 +41,18 @@ export class Controller {
 
   /** Runs until the process ends. */
   async run(): Promise<never> {
-    const { api, name, scaleDown } = this.#options;
+    const { api, name, scaleDown, rollingUpdate } = this.#options;
     for (;;) {
       await this.#attempt("read the StatefulSet", async () => {
-        const replicas = await api.replicas(name);
+        const { replicas } = await api.statefulSet(name);
         await this.#attempt("issue certificates", () => this.#certify(replicas));
-        await this.#attempt("look for nodes to remove", async () => {
-          this.#client ??= this.#connect();
-          await scaleDown.step(this.#client.admin, replicas);
-        });
+        await this.#attempt("look for nodes to remove", async () =>
+          scaleDown.step(this.#admin(), replicas),
+        );
+        // Read again: the tasks above may have waited for an unavailable cluster.
+        await this.#attempt("update pods", async () =>
+          rollingUpdate.step(await api.statefulSet(name), () => this.#admin().status()),
+        );
       });
       await delay(everyMs);
     }
@@ -61,14 +67,15 @@ export class Controller {
   }
 
   /** @throws {CacheError} until the credentials have reached this pod */
-  #connect(): CacheClient {
+  #admin(): AdminClient {
     const { endpoints, credentials: folder } = this.#options;
     const tls = folder !== undefined && {
       ca: join(folder, "ca.pem"),
       cert: join(folder, "client-admin.pem"),
       key: join(folder, "client-admin.key"),
     };
-    return new CacheClient({ endpoints, tls });
+    this.#client ??= new CacheClient({ endpoints, tls });
+    return this.#client.admin;
   }
 
   async #attempt(task: string, work: () => Promise<void>): Promise<void> {

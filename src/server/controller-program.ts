@@ -3,6 +3,7 @@
 import { KubernetesApi } from "../kubernetes/api.js";
 import { CertificateSecrets } from "../kubernetes/certificate-secrets.js";
 import { Controller } from "../kubernetes/controller.js";
+import { RollingUpdate } from "../kubernetes/rolling-update.js";
 import { ScaleDown } from "../kubernetes/scale-down.js";
 import { onEndSignal } from "../platform/end-signals.js";
 import { openPinoLogger } from "../platform/pino-logger.js";
@@ -29,7 +30,7 @@ const specs: FlagSpecs = {
   issue: { help: "issue certificates into the secrets NAME-authority, NAME-tls and NAME-admin" },
   help: helpFlag,
 };
-const summary = "Issue certificates and remove scaled-down nodes in Kubernetes.";
+const summary = "Issue certificates, roll out updates and remove scaled-down nodes in Kubernetes.";
 
 async function run(words: readonly string[]): Promise<void> {
   const flags = parseFlags(words, specs);
@@ -40,9 +41,10 @@ async function run(words: readonly string[]): Promise<void> {
   const [name, namespace] = [labelIn(flags, "name"), labelIn(flags, "namespace")];
   const logger = openPinoLogger({ onLost: () => undefined });
   const api = new KubernetesApi({
-    url: "https://kubernetes.default.svc",
+    url: process.env["KUBERNETES_API_URL"] || "https://kubernetes.default.svc",
     namespace,
-    tokenFile: "/var/run/secrets/kubernetes.io/serviceaccount/token",
+    accountDir:
+      process.env["KUBERNETES_ACCOUNT_DIR"] || "/var/run/secrets/kubernetes.io/serviceaccount",
   });
   const certificates = new CertificateSecrets({
     api,
@@ -61,6 +63,11 @@ async function run(words: readonly string[]): Promise<void> {
     credentials: flags.get("credentials"),
     certificates: flags.has("issue") ? certificates : undefined,
     scaleDown: new ScaleDown({ name, onStep: (step, node) => logger.info(step, { node }) }),
+    rollingUpdate: new RollingUpdate({
+      api,
+      name,
+      onReplace: (pod) => logger.info("replacing outdated pod", { pod }),
+    }),
     onTrouble: (task, reason) => {
       if (reason === undefined) logger.info(`can ${task} again`);
       else logger.warn(`cannot ${task}`, { reason });

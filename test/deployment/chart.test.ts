@@ -3,6 +3,8 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
+import type { Job } from "kubernetes-types/batch/v1.js";
+import type { ConfigMap } from "kubernetes-types/core/v1.js";
 import type { NetworkPolicy } from "kubernetes-types/networking/v1.js";
 import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
@@ -68,19 +70,52 @@ describe.skipIf(!hasHelm)("the chart (needs helm in PATH or HELM_BIN)", () => {
 
   it("changes one number for more replicas, so that no pod restarts", () => {
     const [three, six] = [3, 6].map((count) => chartText({ set: [`replicas=${count}`] }));
-    expect(six?.replace("replicas: 6", "replicas: 3")).toBe(three);
+    expect(six?.replace(/(?<=replicas: "?)6/g, "3")).toBe(three);
   });
 
   it("renders the same for an upgrade, and nothing secret or random", () => {
     expect(chartText({ flags: ["--is-upgrade"] })).toBe(chartText());
     const secrets = chartObjects().filter(({ kind }) => kind === "Secret");
-    expect(secrets.map((secret) => "data" in secret)).toEqual([false, false, false]);
+    expect(secrets).toEqual([]);
   });
 
   it("lets no other value reach the fields that Kubernetes cannot change", () => {
-    const set = ["image=other:2,memoryMb=4096,podLabels.version=v2,redis=true,tls.enabled=false"];
+    const set = ["image=other:2,cpu=2,podLabels.version=v2,redis=true,tls.enabled=false"];
     const [before, after] = [statefulSet(), statefulSet({ set })];
     expect({ ...after, template: undefined }).toEqual({ ...before, template: undefined });
+  });
+
+  it("installs three pods if `replicas` is null", () => {
+    expect(statefulSet({ set: ["replicas=null"] })?.replicas).toBe(3);
+  });
+
+  it.each([
+    ["memoryMb=16384", "22Gi", 325],
+    ["memoryMb=16384,storage=1Ti,stopSeconds=90", "1Ti", 90],
+    ["memoryMb=64,extraArgs={--stop-timeout=30s}", "4Gi", 30],
+  ])("gives %s a volume of %s and %d s to stop", (values, storage, seconds) => {
+    const spec = statefulSet({ set: [values] });
+    expect(spec?.volumeClaimTemplates?.[0]?.spec?.resources?.requests).toEqual({ storage });
+    expect(configOf({ set: [values] }).stopMsMax).toBe(seconds * 1000);
+    expect(spec?.template.spec?.terminationGracePeriodSeconds).toBeGreaterThan(620 + seconds);
+  });
+
+  it.each(["--set-json", "--set-literal"])("passes a policy from %s to cachectl apply", (flag) => {
+    const policy = {
+      namespaces: { no: { max_items: 25_000_000 }, plain: {} },
+      users: { shop: { writer: ["*"] } },
+    };
+    const prunes = flag === "--set-json";
+    const objects = chartObjects({
+      flags: [flag, `policy=${JSON.stringify(policy)}`],
+      set: [`prunePolicy=${prunes}`],
+    });
+    const text =
+      objectOf<ConfigMap>(objects, "ConfigMap", "cache-policy").data?.["policy.yaml"] ?? "";
+    expect(parse(text)).toEqual(policy);
+    expect(text).toContain("25000000");
+    const command = objectOf<Job>(objects, "Job").spec?.template.spec?.containers[0]?.command;
+    expect(command?.at(-1)).toMatch(prunes ? /apply -f \S+ --prune$/ : /apply -f \S+$/);
   });
 
   it.each([
@@ -131,7 +166,11 @@ describe.skipIf(!hasHelm)("the chart (needs helm in PATH or HELM_BIN)", () => {
   it("lets nodes, controller and Prometheus through its network policy, and nobody else", () => {
     const flags = [...(everything.flags ?? []), "--set-json", "networkPolicy.clients=[]"];
     const objects = chartObjects({ ...everything, flags });
-    const own = { key: "app", operator: "In", values: ["cache", "cache-controller"] };
+    const own = {
+      key: "app",
+      operator: "In",
+      values: ["cache", "cache-controller", "cache-policy"],
+    };
     expect(objectOf<NetworkPolicy>(objects, "NetworkPolicy").spec?.ingress).toEqual([
       { from: [{ podSelector: { matchExpressions: [own] } }] },
       { from: [{ namespaceSelector: { matchLabels: { a: "b" } } }], ports: [{ port: 7501 }] },

@@ -16,8 +16,8 @@ export type Installation = {
   readonly flags?: readonly string[];
 };
 
-const program = process.env["HELM_BIN"] ?? "helm";
-export const hasHelm = spawnSync(program, ["version"]).status === 0;
+export const helmProgram = process.env["HELM_BIN"] ?? "helm";
+export const hasHelm = spawnSync(helmProgram, ["version"]).status === 0;
 export const plainManifest = join(home, "ops/kubernetes/holdfast.yaml");
 
 /** Turns on whatever the chart can make. */
@@ -27,6 +27,7 @@ export const everything: Installation = {
     "prometheus.podMonitor=true,prometheus.tokenSecret=scraper,prometheus.labels.release=stack",
     "networkPolicy.enabled=true,networkPolicy.monitoring[0].namespaceSelector.matchLabels.a=b",
     "podLabels.team=shop,podAnnotations.owner=ana,nodeSelector.pool=cache",
+    "policy.namespaces.orders.max_bytes=16mb,kubernetesApi=https://127.0.0.1:6443",
     "tolerations[0].operator=Exists,imagePullSecrets[0].name=registry",
   ],
   flags: ["--set-file", "prometheus.alerts=ops/prometheus/alerts.yml"],
@@ -34,7 +35,7 @@ export const everything: Installation = {
 
 /** Runs Helm in the checkout, and returns what it prints. @throws {Error} with its complaint */
 export function helm(words: readonly string[]): string {
-  const run = spawnSync(program, words, { cwd: home, encoding: "utf8" });
+  const run = spawnSync(helmProgram, words, { cwd: home, encoding: "utf8" });
   if (run.status !== 0) throw new Error(`${run.stderr}${run.stdout}`);
   return run.stdout;
 }

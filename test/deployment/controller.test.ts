@@ -1,22 +1,18 @@
-// The controller's two tasks, against an API on loopback and a cluster that is a list of nodes.
-// `npm run check:deployment -- helm` runs it beside real ones.
+// The controller's decisions, on secrets, pods and nodes in memory. releases.test.ts runs it
+// against a real Kubernetes API.
 import { X509Certificate } from "node:crypto";
-import { once } from "node:events";
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
-import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { KubernetesApi } from "../../src/kubernetes/api.js";
+import type { Pod, SecretFiles } from "../../src/kubernetes/api.js";
 import { CertificateSecrets } from "../../src/kubernetes/certificate-secrets.js";
+import { RollingUpdate } from "../../src/kubernetes/rolling-update.js";
 import { ScaleDown, type ScaleDownAdmin } from "../../src/kubernetes/scale-down.js";
 import { formatStore } from "../../src/platform/level-log-store.js";
 import type { NodeView } from "../../src/sdk/index.js";
 import { issue, makeAuthority } from "../../src/server/certificates/authority.js";
 import { discardIfRemoved, markRemoved } from "../../src/server/node/rejoin.js";
-import { ApiServer } from "./api-server.js";
-import { objectOf, plainObjects } from "./chart.js";
 
 const dayMs = 86_400_000;
 
@@ -26,39 +22,39 @@ function scratch(): string {
   return folder;
 }
 
-/** The plain manifest's objects, and the chart's empty secrets with the right to fill them. */
-async function kubernetes(account = "cache-controller") {
-  const server = new ApiServer(plainObjects());
-  const { rules } = objectOf<{ rules: object[] }>(server.objects, "Role", "cache-controller");
-  rules.push({ apiGroups: [""], resources: ["secrets"], verbs: ["get", "update"] });
-  for (const name of ["authority", "tls", "admin"]) server.createSecret(`cache-${name}`, {});
-  const http = createServer(server.handle).listen(0, "127.0.0.1");
-  onTestFinished(() => http.close().closeAllConnections());
-  await once(http, "listening");
-  const tokenFile = join(scratch(), "token");
-  writeFileSync(tokenFile, `${account}\n`);
-  const url = `http://127.0.0.1:${(http.address() as AddressInfo).port}`;
-  const api = new KubernetesApi({ url, namespace: "holdfast", tokenFile });
+function kubernetes() {
+  const secrets = new Map<string, SecretFiles>();
+  const server = {
+    filesOf: (name: string) => secrets.get(name) ?? {},
+    createSecret: (name: string, files: SecretFiles) => void secrets.set(name, files),
+  };
+  const api = {
+    secret: async (name: string) => ({
+      name,
+      files: server.filesOf(name),
+      replace: async (files: SecretFiles) => server.createSecret(name, files),
+    }),
+  };
   const clock = { aheadMs: 0 };
   const written: string[] = [];
-  const controller = () =>
+  const controller = (domain = "corp.example") =>
     new CertificateSecrets({
       api,
       name: "cache",
       namespace: "holdfast",
-      domain: "corp.example",
+      domain,
       makeAuthority: () => makeAuthority(3650),
       issue: (authority, subject) => issue(authority, subject, 365),
       now: () => Date.now() + clock.aheadMs,
       onWritten: (secret) => written.push(secret),
     });
   const pod = (ordinal: number) => server.filesOf("cache-tls")[`node-cache-${ordinal}.pem`] ?? "";
-  return { server, api, clock, written, controller, pod };
+  return { server, clock, written, controller, pod };
 }
 
 describe("certificates", () => {
   it("are there before their pods, with the names that clients dial", async () => {
-    const { server, controller, pod } = await kubernetes();
+    const { server, controller, pod } = kubernetes();
     await controller().step(3);
     const names = new X509Certificate(pod(10)).subjectAltName?.split(", ");
     expect(names).toContain("URI:holdfast://node/cache-10");
@@ -68,7 +64,7 @@ describe("certificates", () => {
   });
 
   it("stay as they are for another controller and for more or fewer pods", async () => {
-    const { controller, pod, written } = await kubernetes();
+    const { controller, pod, written } = kubernetes();
     await controller().step(3);
     const first = pod(0);
     written.length = 0;
@@ -78,7 +74,7 @@ describe("certificates", () => {
   });
 
   it("are renewed in the last third of their life, and when damaged", async () => {
-    const { server, controller, pod, clock } = await kubernetes();
+    const { server, controller, pod, clock } = kubernetes();
     await controller().step(3);
     const first = pod(0);
     server.createSecret("cache-tls", { ...server.filesOf("cache-tls"), "node-cache-1.pem": "?" });
@@ -91,7 +87,7 @@ describe("certificates", () => {
   });
 
   it("follow a new authority only when all pods have had time to trust it", async () => {
-    const { server, controller, pod, clock } = await kubernetes();
+    const { server, controller, pod, clock } = kubernetes();
     const running = controller();
     await running.step(3);
     const [first, next] = [pod(0), await makeAuthority(3650)];
@@ -105,20 +101,56 @@ describe("certificates", () => {
     expect(new X509Certificate(pod(0)).verify(new X509Certificate(next.cert).publicKey)).toBe(true);
   });
 
-  it("never replace an authority that they cannot read, nor one written meanwhile", async () => {
-    const { server, api, controller } = await kubernetes();
-    const empty = await api.secret("cache-authority");
+  it("never replace an authority that they cannot read", async () => {
+    const { server, controller } = kubernetes();
     server.createSecret("cache-authority", { "tls.crt": "of another tool" });
-    await expect(empty.replace({})).rejects.toThrow("409");
     await expect(controller().step(3)).rejects.toThrow(
       "must be empty, or contain ca.pem and ca.key",
     );
   });
 
-  it("are out of the reach of nodes, which may only read the number of replicas", async () => {
-    const { api } = await kubernetes("cache");
-    expect(await api.replicas("cache")).toBe(3);
-    await expect(api.secret("cache-authority")).rejects.toThrow(/cache-authority: 403/);
+  it("are renewed by the same CA when the cluster domain changes", async () => {
+    const { controller, pod, written } = kubernetes();
+    await controller().step(3);
+    written.length = 0;
+    for (let run = 0; run < 2; run++) await controller("new.example").step(3);
+    expect(written).toEqual(["cache-tls"]);
+    expect(new X509Certificate(pod(0)).checkHost("cache.holdfast.svc.new.example")).toBeDefined();
+  });
+});
+
+describe("a rolling update", () => {
+  const shards = { total: 4, serving: 4, underReplicated: 0 };
+  const healthy = { leader: "c-1", silentVoters: [], lostVotes: [], shards };
+
+  it.each([
+    ["ready ready ready", {}, "deleted c-2"],
+    ["ready ready ready:new", {}, "deleted c-1"],
+    ["unready ready ready", { silentVoters: ["c-0"] }, "deleted c-0"],
+    ["stopped:new stopped unready", { leader: null }, "deleted c-1"],
+    ["unready unready ready", {}, "waiting for c-1"],
+    ["stopped:new ready ready", {}, "waiting for c-0"],
+    ["absent ready ready", {}, "waiting for c-0"],
+    ["ready ready terminating", {}, "waiting for c-2"],
+    ["ready ready ready terminating", {}, "scale-down"],
+    ["ready ready ready", { leader: null }, "Raft leader"],
+    ["ready ready ready", { silentVoters: ["c-0"] }, "voters c-0"],
+    ["ready ready ready", { shards: { ...shards, underReplicated: 1 } }, "fully replicated"],
+  ])("with pods %s and %j: %s", async (states, problem, expected) => {
+    const events: string[] = [];
+    const pods = states.split(" ");
+    const pod = async (name: string) => {
+      const [state, revision] = pods[Number(name.at(-1))]?.split(":") ?? [];
+      const remove = async () => void events.push(`deleted ${name}`);
+      return state === "absent" ? undefined : ({ name, state, revision, delete: remove } as Pod);
+    };
+    await new RollingUpdate({ api: { pod }, name: "c", onReplace: () => undefined })
+      .step({ replicas: 3, podCount: pods.length, pendingRevision: "new" }, async () => ({
+        ...healthy,
+        ...problem,
+      }))
+      .catch((error: Error) => events.push(error.message));
+    expect(events).toEqual([expect.stringContaining(expected)]);
   });
 });
 

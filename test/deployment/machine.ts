@@ -1,5 +1,5 @@
-// Machines of a test: each is a process with a network and file system of its own, as a container
-// has them. They share a bridge, and names are in their /etc/hosts. Only root can make them.
+// Machines of a test: each is a process with an address and a file system of its own, as a
+// container has them. Names are in their /etc/hosts. Only root can make them.
 import { type ChildProcess, execFileSync, type SpawnOptions, spawn } from "node:child_process";
 import { once } from "node:events";
 import { cpSync, existsSync, mkdirSync, mkdtempSync, symlinkSync, writeFileSync } from "node:fs";
@@ -19,27 +19,26 @@ const ip = (...words: string[]): void => void execFileSync("ip", words);
 /** The network between the machines, and the folder with their files. */
 export class Lan {
   readonly folder: string;
+  /** Machines have loopback addresses, or else network namespaces that share a bridge. */
+  readonly isLoopback: boolean;
   readonly #names = new Map<string, string>();
   readonly #machines = new Set<Machine>();
   #last = 1;
 
-  constructor() {
+  constructor(network: "loopback" | "bridge") {
+    this.isLoopback = network === "loopback";
     this.folder = mkdtempSync(join(tmpdir(), "holdfast-machines-"));
     removeOnExit(this.folder);
     ip("link", "set", "lo", "up");
+    if (this.isLoopback) return;
     ip("link", "add", "lan", "type", "bridge");
     ip("address", "add", `${subnet}.1/24`, "dev", "lan");
     ip("link", "set", "lan", "up");
   }
 
-  /** The address of the test itself. */
-  get self(): string {
-    return `${subnet}.1`;
-  }
-
   /** An address that nothing had before. */
   nextAddress(): string {
-    return `${subnet}.${++this.#last}`;
+    return `${this.isLoopback ? "127.0.0" : subnet}.${++this.#last}`;
   }
 
   /** Lets all machines find a name at this address. */
@@ -118,12 +117,17 @@ export class Machine {
       "echo ready",
       "exec cat >/dev/null",
     ].join("\n");
-    const holder = spawn("unshare", ["--net", "--mount", "sh", "-c", script], {
-      stdio: ["pipe", "pipe", "inherit"],
-    });
+    const holder = spawn(
+      "unshare",
+      [...(lan.isLoopback ? [] : ["--net"]), "--mount", "sh", "-c", script],
+      {
+        stdio: ["pipe", "pipe", "inherit"],
+      },
+    );
     const [said] = await Promise.race([once(holder.stdout, "data"), once(holder, "exit")]);
     if (!String(said).startsWith("ready")) throw new Error(`no machine ${name}: ${said}`);
     const machine = new Machine(lan, holder, address, etc);
+    if (lan.isLoopback) return machine;
     const link = `m${address.split(".").at(-1)}`;
     ip("link", "add", link, "type", "veth", "peer", "name", "eth0", "netns", `${holder.pid}`);
     ip("link", "set", link, "master", "lan", "up");
@@ -144,12 +148,14 @@ export class Machine {
     const [id, path] = [`${user}`, `/opt/bin:${process.env["PATH"]}`];
     const as = ["setpriv", "--reuid", id, "--regid", id, "--clear-groups", "--no-new-privs"];
     const inside = ["-t", `${this.#holder.pid}`, "-n", "-m"];
-    return spawn("nsenter", [...inside, ...as, "--", ...words], {
+    const { isLoopback } = this.#lan;
+    const args = isLoopback ? words.map((word) => word.replaceAll("0.0.0.0", this.address)) : words;
+    return spawn("nsenter", [...inside, ...as, "--", ...args], {
       cwd: "/",
       // A group of its own, so that it can be ended with all that it has started.
       detached: true,
       stdio,
-      env: { PATH: path, ...env },
+      env: { PATH: path, HEALTHCHECK_HOST: isLoopback ? this.address : "", ...env },
     });
   }
 
@@ -162,7 +168,9 @@ export class Machine {
 
 /** The files of the image: those of a built one in HOLDFAST_IMAGE, or of this checkout. */
 function imageFolders({ folder }: Lan): Record<string, string> {
-  const scripts = ["leave", "ready", "zone"].map((name) => `ops/docker/${name}.mjs`);
+  const scripts = ["kubernetes.js", "leave.mjs", "ready.mjs", "zone.mjs"].map(
+    (name) => `ops/docker/${name}`,
+  );
   const built = process.env["HOLDFAST_IMAGE"];
   if (built !== undefined) return { "/opt/holdfast": built };
   const own = join(folder, "image");

@@ -24,7 +24,9 @@ it("Kubernetes knows every field of the manifests, and their types", () => {
     const group = object.apiVersion.includes("/") ? object.apiVersion : "core/v1";
     const module = group.replace(/\..*\//, "/");
     const type = `import("kubernetes-types/${module}.js").${object.kind}`;
-    return `export const object${at}: ${type} = ${JSON.stringify(object, undefined, 1)};`;
+    // In a manifest, null removes a field.
+    const literal = JSON.stringify(object, (_name, value) => value ?? undefined, 1);
+    return `export const object${at}: ${type} = ${literal};`;
   });
   expect(lines.length).toBeGreaterThan(5);
   const folder = mkdtempSync(join(home, "node_modules/.manifests-"));
@@ -65,6 +67,21 @@ it("Docker accepts the image's recipe and the services of Compose", () => {
   const isValid = ajv.validate(rules, parse(text("docker/compose.yaml"), { merge: true }));
   expect(ajv.errors).toBeNull();
   expect(isValid).toBe(true);
+});
+
+it("Compose publishes every listener of every node, on loopback only", () => {
+  const { services } = parse(text("docker/compose.yaml"), { merge: true });
+  for (const index of [0, 1, 2]) {
+    const { command, hostname, ports } = services[`cache-${index + 1}`];
+    const args = command[0]
+      .replaceAll("$$HOSTNAME", hostname)
+      .replaceAll('"', "")
+      .split(" ")
+      .slice(2);
+    const { listen, redisProxy, http } = readNodeConfig(parseFlags(args, nodeFlags), "/");
+    const listening = [listen, redisProxy, http].map((address) => Number(address?.split(":")[1]));
+    expect(ports).toEqual(listening.map((port) => `127.0.0.1:${port + index}:${port}`));
+  }
 });
 
 it("a node accepts the example of a configuration", () => {

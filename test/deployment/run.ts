@@ -1,25 +1,26 @@
 // `npm run check:deployment -- [kubernetes] [helm] [compose] [systemd] [--lease-ms N]`: runs the
-// commands of ops/ on machines of their own (network namespaces), as Kubernetes, Docker Compose
+// commands of ops/ on machines of their own, as Kubernetes, Docker Compose
 // and systemd would. Nodes start in reverse order, are updated one by one under new addresses
 // while an application works, and then all stop and start again. The chart's cluster also grows
-// and shrinks (scaling.ts). Needs root.
+// and shrinks (scaling.ts). Needs root; the first two parts also need Helm and KUBERNETES_BIN.
 import { execFileSync } from "node:child_process";
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
-import { createServer, type Server } from "node:https";
-import { basename, join } from "node:path";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { parseArgs } from "node:util";
+import { Redis } from "ioredis";
 import { parse } from "yaml";
+import { connect } from "../../src/sdk/index.js";
 import {
   initAuthority,
   writeCertificate,
 } from "../../src/server/certificates/certificate-files.js";
 import { home } from "../support/machine.js";
-import { ApiServer } from "./api-server.js";
-import { chartObjects, hasHelm, type KubernetesObject, plainObjects } from "./chart.js";
-import { Kubelet, secretFolder } from "./kubernetes.js";
+import { plainManifest } from "./chart.js";
+import { ControlPlane, hasKubernetes, Release } from "./control-plane.js";
+import { Kubelet, secretFolder } from "./kubelet.js";
 import { Lan, type Machine } from "./machine.js";
 import { Program } from "./program.js";
-import { scale } from "./scaling.js";
+import { scale, update } from "./scaling.js";
 import { untilNothing } from "./wait.js";
 
 const days = 10;
@@ -81,7 +82,7 @@ class Application {
   }
 }
 
-/** The same life for every kind of deployment. */
+/** The same life for Compose and systemd. */
 async function live(cluster: Cluster, application: () => Promise<Application>): Promise<void> {
   for (const node of reversed) await cluster.start(node);
   for (const node of nodes) await cluster.untilReady(node);
@@ -132,51 +133,49 @@ class Certificates {
   }
 }
 
-/** Kubernetes with these objects, and its API under the usual name. */
-async function kubernetesWith(
-  objects: readonly KubernetesObject[],
-  { lan, certificates }: { readonly lan: Lan; readonly certificates: Certificates },
-): Promise<{ api: ApiServer; kubelet: Kubelet; server: Server }> {
-  const [pem, key] = await certificates.node("api", "kubernetes.default.svc");
-  const api = new ApiServer(objects);
-  const server = createServer({ cert: readFileSync(pem), key: readFileSync(key) }, api.handle);
-  await new Promise<void>((done) => server.listen(443, lan.self, done));
-  lan.name("kubernetes.default.svc", lan.self);
-  const flags = [`--lease-ms=${leaseMs}`];
-  return { api, server, kubelet: new Kubelet(lan, api, { apiAuthority: certificates.ca, flags }) };
-}
-
-function filesOf(paths: readonly string[]): Record<string, string> {
-  return Object.fromEntries(paths.map((path) => [basename(path), readFileSync(path, "utf8")]));
-}
-
 async function kubernetes(lan: Lan, certificates: Certificates): Promise<void> {
   say("ops/kubernetes");
+  if (!hasKubernetes) return say("  skipped: needs Helm and KUBERNETES_BIN");
+  await using plane = await ControlPlane.start();
+  const release = new Release(plane, "holdfast");
+  await using kubelet = new Kubelet(lan, release, [`--lease-ms=${leaseMs}`]);
   const { ca, admin } = certificates;
-  const { api, kubelet, server } = await kubernetesWith(plainObjects(), { lan, certificates });
-  const pairs = nodes.map((pod) => certificates.node(kubelet.nameOf(pod), kubelet.hostOf(pod)));
-  api.createSecret("holdfast-tls", filesOf([ca, ...(await Promise.all(pairs)).flat()]));
-  api.createSecret("holdfast-admin", filesOf(readdirSync(admin).map((file) => join(admin, file))));
-  await kubelet.startController();
-  const endpoints = nodes.map((pod) => `${kubelet.hostOf(pod)}:7401`);
-  await live(kubelet, () => Application.start(lan, endpoints, admin));
-  await kubelet.stopAll();
-  server.close().closeAllConnections();
+  const hosts = nodes.map((pod) => `cache-${pod}.cache.holdfast.svc`);
+  const pairs = await Promise.all(
+    hosts.map((host, pod) => certificates.node(`cache-${pod}`, host)),
+  );
+  await release.kubectl("create", "namespace", "holdfast");
+  for (const [name, files] of Object.entries({ tls: [ca, ...pairs.flat()], admin: [admin] })) {
+    await release.kubectl(
+      "create",
+      "secret",
+      "generic",
+      `holdfast-${name}`,
+      `--from-file=${files}`,
+    );
+  }
+  await release.kubectl("apply", "-f", plainManifest);
+  const endpoints = hosts.map((host) => `${host}:7401`);
+  await update({
+    release,
+    kubelet,
+    say,
+    application: () => Application.start(lan, endpoints, admin),
+  });
 }
 
-async function helm(lan: Lan, certificates: Certificates): Promise<void> {
+async function helm(lan: Lan): Promise<void> {
   say("ops/helm");
-  if (!hasHelm) {
-    say("  skipped: helm is neither in PATH nor in HELM_BIN");
-    return;
-  }
-  const objects = chartObjects({ release: "shop", namespace: "data", set: ["memoryMb=128"] });
-  const { api, kubelet, server } = await kubernetesWith(objects, { lan, certificates });
-  const endpoints = ["shop.data.svc:7401"];
-  const application = () => Application.start(lan, endpoints, kubelet.folderOfSecret("shop-admin"));
-  await scale({ api, kubelet, application, say });
-  await kubelet.stopAll();
-  server.close().closeAllConnections();
+  if (!hasKubernetes) return say("  skipped: needs Helm and KUBERNETES_BIN");
+  await using plane = await ControlPlane.start();
+  const release = new Release(plane, "data");
+  await using kubelet = new Kubelet(lan, release, [`--lease-ms=${leaseMs}`]);
+  await release.upgrade("--set=memoryMb=128,policy.namespaces.orders.max_bytes=16mb");
+  await kubelet.exec(["cachectl", "namespace", "get", "orders"]);
+  say("  installed, with its policy");
+  const admin = kubelet.folderOfSecret("cache-admin");
+  const application = () => Application.start(lan, ["cache.data.svc:7401"], admin);
+  await scale({ release, kubelet, application, say });
 }
 
 /** Nodes that are one command each, on machines with these names. */
@@ -223,6 +222,10 @@ class Hosts implements Cluster {
     machine.stop();
   }
 
+  addressOf(node: number): string {
+    return this.#at(node).machine.address;
+  }
+
   #at(node: number): { machine: Machine; program: Program } {
     const running = this.#running.get(node);
     if (running === undefined) throw new Error(`${this.#nameOf(node)} does not run`);
@@ -250,7 +253,20 @@ async function compose(lan: Lan): Promise<void> {
       names.map((name) => `${name}:7401`),
     ),
   );
+  await useFromHost(hosts.addressOf(0));
   await Promise.all(nodes.map((node) => hosts.stop(node)));
+}
+
+/** Uses one node's published ports from the host, where the containers' names do not resolve. */
+async function useFromHost(address: string): Promise<void> {
+  await using cache = await connect({ endpoints: [`${address}:7401`], timeoutMs: 60_000 });
+  const redis = new Redis(7451, address);
+  for (const key of "abcdefghijklmnop") {
+    await cache.namespace("default").set(key, Buffer.from(key));
+    if ((await redis.get(key)) !== key) throw new Error(`the host cannot read ${key}`);
+  }
+  redis.disconnect();
+  say("  the SDK and a Redis client work from the host");
 }
 
 async function systemd(lan: Lan, certificates: Certificates): Promise<void> {
@@ -295,10 +311,10 @@ if (process.getuid?.() !== 0) {
   say("only root can make machines: sudo npm run check:deployment");
   process.exit(1);
 }
-const lan = new Lan();
-const certificates = await Certificates.make(lan);
 const parts = { kubernetes, helm, compose, systemd };
 for (const [name, part] of Object.entries(parts)) {
-  if (only.length === 0 || only.includes(name)) await part(lan, certificates);
+  if (only.length > 0 && !only.includes(name)) continue;
+  const lan = new Lan(part === systemd ? "bridge" : "loopback");
+  await part(lan, await Certificates.make(lan));
+  lan.stop();
 }
-lan.stop();

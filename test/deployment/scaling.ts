@@ -1,62 +1,92 @@
-// The life of a cluster that Helm installed. While an application works, nothing changes but the
-// number of replicas; `cachectl` only looks.
+// The life of a cluster in Kubernetes while an application uses it. Only Helm and kubectl change
+// anything; `cachectl` only observes.
+import { setTimeout as delay } from "node:timers/promises";
 import type { ClusterStatus } from "../../src/sdk/index.js";
-import type { ApiServer } from "./api-server.js";
-import type { Kubelet } from "./kubernetes.js";
+import type { Release } from "./control-plane.js";
+import type { Kubelet } from "./kubelet.js";
 import { untilNothing } from "./wait.js";
 
-type Scene = {
-  readonly api: ApiServer;
+export type Scene = {
+  readonly release: Release;
   readonly kubelet: Kubelet;
   readonly application: () => Promise<{ stop(isFirst: boolean): Promise<void> }>;
   readonly say: (text: string) => void;
 };
 
 const copies = 128;
+/** Several rounds of the controller. */
+const observeMs = 15_000;
+
+/** Changes the image while a pod is down, and then stops and starts the whole cluster. */
+export async function update(scene: Scene): Promise<void> {
+  const { release, kubelet, say } = scene;
+  const images = async () => {
+    const pods = (await release.pods()).filter(({ metadata }) => !metadata?.deletionTimestamp);
+    return pods.map(({ spec }) => spec?.containers[0]?.image).join();
+  };
+  const untilImages = (expected: string) =>
+    untilNothing(`the images are not ${expected}`, async () => {
+      const actual = await images();
+      return actual === expected ? undefined : `${actual}\n${kubelet.controllerLog}`;
+    });
+  await resize(scene, 3);
+  const application = await scene.application();
+  kubelet.unschedulable.add("cache-0");
+  await release.kubectl("delete", "pod/cache-0");
+  await release.kubectl("set", "image", "statefulset/cache", "node=new");
+  await untilImages("new,holdfast,holdfast");
+  await delay(observeMs);
+  if ((await images()) !== "new,holdfast,holdfast") throw new Error("a healthy pod was replaced");
+  say("  an update waits while cache-0 is down");
+  kubelet.unschedulable.clear();
+  await untilImages("new,new,new");
+  await resize(scene, 3);
+  say("  updated one by one, each with a new address");
+  await application.stop(true);
+  await resize(scene, 0);
+  await resize(scene, 3);
+  await (await scene.application()).stop(false);
+}
 
 export async function scale(scene: Scene): Promise<void> {
-  const { api, kubelet, say } = scene;
-  // The pods come first, and wait for the certificates that the controller issues.
-  await Promise.all([resize(scene, { from: 0, to: 3 }), kubelet.startController()]);
+  const { release, kubelet, say } = scene;
+  await resize(scene, 3);
   const first = await scene.application();
-  await resize(scene, { from: 3, to: 6 });
-  await resize(scene, { from: 6, to: 3 });
+  await resize(scene, 6);
+  await resize(scene, 3);
   const losses = JSON.parse(await kubelet.exec(["cachectl", "losses", "--json"]));
   if (JSON.stringify(losses).includes('"shard"')) throw new Error(JSON.stringify(losses));
   await first.stop(true);
 
   const second = await scene.application();
   say("  a pod returns with the volume of a removed node");
-  await resize(scene, { from: 3, to: 4 });
+  await resize(scene, 4);
   await second.stop(false);
   say("  it crashes, is scaled away while no controller runs, and returns with its volume");
-  await kubelet.stopController();
-  await kubelet.crash(3);
-  setReplicas(api, 3);
-  await kubelet.startController();
-  await resize(scene, { from: 3, to: 3 });
-  await resize(scene, { from: 3, to: 4 });
-  say("  no replicas");
-  await resize(scene, { from: 4, to: 0 });
-  await resize(scene, { from: 0, to: 4 });
+  await release.kubectl("scale", "deployment/cache-controller", "--replicas=0");
+  await untilPods(release, 0, "app=cache-controller");
+  await kubelet.crash("cache-3");
+  await release.scale(3);
+  await release.kubectl("scale", "deployment/cache-controller", "--replicas=1");
+  for (const replicas of [3, 4, 0, 4]) await resize(scene, replicas);
   await (await scene.application()).stop(false);
-  if (api.refused.length > 0) throw new Error(`the roles refuse ${api.refused.join(", ")}`);
 }
 
-function setReplicas({ statefulSet: { spec } }: ApiServer, replicas: number): void {
-  if (spec !== undefined) spec.replicas = replicas;
+/** Waits until exactly so many pods exist, and all are ready. */
+function untilPods(release: Release, count: number, selector?: string): Promise<void> {
+  return untilNothing(`there are not ${count} ready pods`, async () => {
+    const pods = await release.pods(selector);
+    const ready = pods.filter(({ status }) => status?.containerStatuses?.[0]?.ready).length;
+    return pods.length === count && ready === count ? undefined : `${ready} of ${pods.length}`;
+  });
 }
 
-/** Does what the StatefulSet does, all pods at once, and waits for an even and healthy cluster. */
-async function resize(scene: Scene, { from, to }: { from: number; to: number }): Promise<void> {
-  const { api, kubelet, say } = scene;
+/** Scales the StatefulSet, and waits for an even and healthy cluster. */
+async function resize({ release, kubelet, say }: Scene, to: number): Promise<void> {
   const begun = performance.now();
-  const pods = Array.from({ length: Math.max(from, to) }, (_, pod) => pod);
-  setReplicas(api, to);
-  await Promise.all(pods.slice(from).map((pod) => kubelet.start(pod)));
-  await Promise.all(pods.slice(to).map((pod) => kubelet.stop(pod)));
-  if (to === 0) return;
-  await Promise.all(pods.slice(0, to).map((pod) => kubelet.untilReady(pod)));
+  await release.scale(to);
+  await untilPods(release, to);
+  if (to === 0) return say("  no replicas");
   let summary = "";
   await untilNothing(`the cluster does not get to ${to} nodes`, async () => {
     const said = await kubelet.exec(["cachectl", "status", "--json"]).catch(String);
@@ -70,5 +100,5 @@ async function resize(scene: Scene, { from, to }: { from: number; to: number }):
     return isDone ? undefined : `${summary}\n${kubelet.controllerLog}`;
   });
   const seconds = Math.round((performance.now() - begun) / 1000);
-  say(`  ${from} to ${to} replicas in ${seconds} s: ${summary}`);
+  say(`  ${to} replicas in ${seconds} s: ${summary}`);
 }

@@ -16,11 +16,19 @@ rules:
     resources: ["statefulsets"]
     resourceNames: [{{ quote $name }}]
     verbs: ["get"]
+  {{- if $suffix }}
+  # Every pod that the StatefulSet can have, since `kubectl scale` does not update this role.
+  - apiGroups: [""]
+    resources: ["pods"]
+    resourceNames: [{{ range until 256 }}{{ if not (mod . 8) }}{{ "\n     " }}{{ end }} {{ $name }}-{{ . }},{{ end }}
+      ]
+    verbs: ["get", "delete"]
+  {{- end }}
   {{- if and $suffix (include "holdfast.issues" $) }}
   - apiGroups: [""]
     resources: ["secrets"]
     resourceNames: [{{ $name }}-authority, {{ $name }}-tls, {{ $name }}-admin]
-    verbs: ["get", "update"]
+    verbs: ["get", "create", "patch", "update"]
   {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -1,10 +1,6 @@
 {{- $name := include "holdfast.name" . }}
 {{- $issues := include "holdfast.issues" . }}
-{{- $admin := printf "%s-admin" $name }}
-{{- if and .Values.tls.enabled (not $issues) }}
-{{- $admin = required "tls.adminSecret is required when tls.nodesSecret is set" .Values.tls.adminSecret }}
-{{- end }}
-# Drains and removes nodes after a scale-down. The cluster keeps serving without it.
+# Rolls out updates, and removes nodes after a scale-down. The cluster keeps serving without it.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -18,14 +14,7 @@ spec:
       app: {{ $name }}-controller
   template:
     metadata:
-      labels:
-        app: {{ $name }}-controller
-        {{- with .Values.podLabels }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
-      {{- with .Values.podAnnotations }}
-      annotations: {{ toJson . }}
-      {{- end }}
+      {{- include "holdfast.podMetadata" (list . "-controller") | nindent 6 }}
     spec:
       serviceAccountName: {{ $name }}-controller
       {{- include "holdfast.pod" . | nindent 6 }}
@@ -45,30 +34,12 @@ spec:
             - --domain={{ .Values.clusterDomain }}
             {{- end }}
           env:
-            {{- include "holdfast.apiAuthority" . | nindent 12 }}
-            - name: XDG_CONFIG_HOME
-              value: /run/holdfast/config
-            - name: HOLDFAST_PROFILE
-              value: cluster
+            {{- include "holdfast.apiEnv" . | nindent 12 }}
+            {{- include "holdfast.adminEnv" . | nindent 12 }}
           volumeMounts:
-            - name: profiles
-              mountPath: /run/holdfast/config/holdfast
-              readOnly: true
-            {{- if .Values.tls.enabled }}
-            - name: admin
-              mountPath: /run/holdfast/admin
-              readOnly: true
-            {{- end }}
+            {{- include "holdfast.adminMounts" . | nindent 12 }}
       volumes:
-        - name: profiles
-          configMap:
-            name: {{ $name }}-profiles
-        {{- if .Values.tls.enabled }}
-        - name: admin
-          secret:
-            secretName: {{ $admin | quote }}
-            defaultMode: 288 # 0440
-        {{- end }}
+        {{- include "holdfast.adminVolumes" . | nindent 8 }}
 ---
 {{- $profile := dict "endpoints" (list (printf "%s.%s.svc:7401" $name .Release.Namespace)) }}
 {{- if .Values.tls.enabled }}
@@ -84,14 +55,21 @@ metadata:
 data:
   profiles.json: {{ dict "cluster" $profile | toJson | squote }}
 {{- if $issues }}
+{{- /*
+The controller creates its secrets, so that no Helm operation can empty them. The chart of 0.3.0
+owned them: they are rendered once more, with the annotation that stops Helm from deleting them.
+*/}}
 {{- range list "-authority" "-tls" "-admin" }}
+{{- $annotations := lookup "v1" "Secret" $.Release.Namespace (print $name .) | dig "metadata" "annotations" dict }}
+{{- if and (hasKey $annotations "meta.helm.sh/release-name") (not (hasKey $annotations "helm.sh/resource-policy")) }}
 ---
-# Populated by the controller. It is created here so that the controller needs no `create`
-# permission.
 apiVersion: v1
 kind: Secret
 metadata:
   {{- include "holdfast.metadata" (list $ .) | nindent 2 }}
+  annotations:
+    helm.sh/resource-policy: keep
 type: Opaque
+{{- end }}
 {{- end }}
 {{- end }}

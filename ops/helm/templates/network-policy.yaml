@@ -16,7 +16,7 @@ spec:
             matchExpressions:
               - key: app
                 operator: In
-                values: [{{ quote $name }}, {{ $name }}-controller]
+                values: [{{ quote $name }}, {{ $name }}-controller{{ if .Values.policy }}, {{ $name }}-policy{{ end }}]
     {{- /* A rule with an empty `from` would allow all sources. */}}
     {{- with .Values.networkPolicy.clients }}
     - from: {{ toJson . }}

@@ -3,40 +3,38 @@
 {{- $scheme := ternary "HTTPS" "HTTP" .Values.tls.enabled }}
 {{- $memory := int .Values.memoryMb }}
 {{- $limit := add $memory 320 (min (div $memory 4) 256) }}
+{{- $stop := include "holdfast.stopSeconds" . }}
 {{- if has (int .Values.replicas) (list 1 2) }}
 {{- fail "replicas must be 3 or more (three pods bootstrap the cluster), or 0 to stop it" }}
 {{- end }}
 {{- if hasKey .Values.podLabels "app" }}
 {{- fail "podLabels must not contain `app`: the StatefulSet's selector uses it" }}
 {{- end }}
-{{- /* Only `replicas` may depend on the replica count, so that scaling restarts no pod. */}}
+{{- /* The pod template must not depend on the replica count, so that scaling restarts no pod. */}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   {{- include "holdfast.metadata" (list . "") | nindent 2 }}
+  annotations:
+    holdfast/configured-replicas: {{ include "holdfast.configuredReplicas" . | quote }}
 spec:
   serviceName: {{ $name | quote }}
-  replicas: {{ int .Values.replicas }}
-  # No pod becomes ready without a quorum, so they start in parallel. Updates are still one at a
-  # time.
+  replicas: {{ include "holdfast.replicas" . }}
+  # No pod becomes ready without a quorum, so they start in parallel.
   podManagementPolicy: Parallel
+  # The controller replaces outdated pods. Kubernetes would do so even while another pod is down.
+  updateStrategy:
+    {{- include "holdfast.updateStrategy" . | trim | nindent 4 }}
   selector:
     matchLabels:
       app: {{ $name | quote }}
   template:
     metadata:
-      labels:
-        app: {{ $name | quote }}
-        {{- with .Values.podLabels }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
-      {{- with .Values.podAnnotations }}
-      annotations: {{ toJson . }}
-      {{- end }}
+      {{- include "holdfast.podMetadata" (list . "") | nindent 6 }}
     spec:
       serviceAccountName: {{ $name | quote }}
-      # Covers draining, waiting for missing replicas (20 s), and --stop-timeout (25 s).
-      terminationGracePeriodSeconds: {{ add (int .Values.leaveSeconds) 75 }}
+      # Covers draining, waiting for missing replicas (20 s), and --stop-timeout.
+      terminationGracePeriodSeconds: {{ add (int .Values.leaveSeconds) 50 $stop }}
       {{- include "holdfast.pod" . | nindent 6 }}
       {{- with .Values.affinity }}
       affinity: {{ toJson . }}
@@ -69,7 +67,7 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: spec.nodeName
-            {{- include "holdfast.apiAuthority" . | nindent 12 }}
+            {{- include "holdfast.apiEnv" . | nindent 12 }}
           volumeMounts:
             - name: place
               mountPath: /run/holdfast/place
@@ -107,6 +105,9 @@ spec:
             - --rejoin
             - --shards={{ .Values.shards }}
             - --memory={{ $memory }}mb
+            {{- if not (contains "--stop-timeout" (join " " .Values.extraArgs)) }}
+            - --stop-timeout={{ $stop }}s
+            {{- end }}
             - --listen={{ .Values.listenHost }}:7401
             - --advertise=$(POD_NAME).{{ $domain }}:7401
             - --http={{ .Values.listenHost }}:7501
@@ -133,7 +134,7 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: spec.nodeName
-            {{- include "holdfast.apiAuthority" . | nindent 12 }}
+            {{- include "holdfast.apiEnv" . | nindent 12 }}
           ports:
             - name: grpc
               containerPort: 7401
@@ -202,6 +203,9 @@ spec:
         - name: tls
           secret:
             secretName: {{ include "holdfast.nodesSecret" . | quote }}
+            {{- if include "holdfast.issues" . }}
+            optional: true # the controller creates it
+            {{- end }}
             defaultMode: 288 # 0440
         {{- end }}
   {{- /* No labels: volumeClaimTemplates are immutable. */}}
@@ -215,7 +219,7 @@ spec:
         {{- end }}
         resources:
           requests:
-            storage: {{ .Values.storage | quote }}
+            storage: {{ include "holdfast.storage" . | quote }}
 ---
 # Node drains evict one pod at a time, and wait until the cluster is fully replicated again.
 apiVersion: policy/v1

@@ -1,0 +1,53 @@
+{{/* The installed StatefulSet as JSON; empty on installation and with `helm template`. */}}
+{{- define "holdfast.installed" -}}
+{{- lookup "apps/v1" "StatefulSet" .Release.Namespace (include "holdfast.name" .) | toJson -}}
+{{- end -}}
+
+{{/* The `replicas` value as text; empty if it is null. */}}
+{{- define "holdfast.configuredReplicas" -}}
+{{- if not (kindIs "invalid" .Values.replicas) }}{{ int .Values.replicas }}{{ end -}}
+{{- end -}}
+
+{{/* The pod count. An upgrade that leaves `replicas` unchanged keeps what `kubectl scale` set. */}}
+{{- define "holdfast.replicas" -}}
+{{- $configured := include "holdfast.configuredReplicas" . -}}
+{{- $count := $configured | default "3" -}}
+{{- with include "holdfast.installed" . | fromJson -}}
+  {{- /* Earlier charts wrote no annotation. Their value counts as unchanged after a manual scale. */ -}}
+  {{- $assumed := "" -}}
+  {{- range .metadata.managedFields -}}
+    {{- if eq (.subresource | default "") "scale" }}{{ $assumed = $configured }}{{ end -}}
+  {{- end -}}
+  {{- $previous := dig "annotations" "holdfast/configured-replicas" $assumed .metadata -}}
+  {{- if has $configured (list "" $previous) }}{{ $count = int .spec.replicas }}{{ end -}}
+{{- end -}}
+{{- $count -}}
+{{- end -}}
+
+{{/* Room for a checkpoint of all items with 25% to spare, and 2 GiB for the Raft log. */}}
+{{- define "holdfast.neededStorage" -}}
+{{- max 4 (add 2 (div (add (mul (int .Values.memoryMb) 5) 4095) 4096)) }}Gi
+{{- end -}}
+
+{{/* The volume size. Kubernetes rejects a change, so the default is the installed size. */}}
+{{- define "holdfast.storage" -}}
+{{- $size := include "holdfast.neededStorage" . -}}
+{{- with include "holdfast.installed" . | fromJson -}}
+  {{- $size = (first .spec.volumeClaimTemplates).spec.resources.requests.storage -}}
+{{- end -}}
+{{- .Values.storage | default $size -}}
+{{- end -}}
+
+{{/* Non-empty if a checkpoint of full memory exceeds the volume. */}}
+{{- define "holdfast.lacksStorage" -}}
+{{- $size := include "holdfast.storage" . -}}
+{{- $mebibytes := dict "Mi" 1 "Gi" 1024 "Ti" 1048576 "M" 0.953 "G" 953 "T" 953674 -}}
+{{- with get $mebibytes (regexFind "[A-Za-z]+$" $size) -}}
+  {{- if le (mulf . (regexFind "^[0-9.]+" $size)) (float64 $.Values.memoryMb) }}yes{{ end -}}
+{{- end -}}
+{{- end -}}
+
+{{/* 5 s to hand over primaries, and 20 s per GiB to write the checkpoint to a slow disk. */}}
+{{- define "holdfast.stopSeconds" -}}
+{{- .Values.stopSeconds | default (add 5 (div (mul (int .Values.memoryMb) 20) 1024) | max 25 | min 3600) -}}
+{{- end -}}
