@@ -1,11 +1,12 @@
 // `npm run chaos -- --world live`: one run against real processes, and its results.
 
+import { takeCheckCounts } from "../invariants/violation.js";
 import { runPage } from "../report/run-page.js";
 import { HarnessFailure, type LiveReport } from "../scenarios/live/live-report.js";
 import { runLive } from "../scenarios/live/run-live.js";
 import { makeFolderOf, readRun, writeText } from "./files.js";
 import type { Options } from "./options.js";
-import { countsText, quantilesText } from "./print.js";
+import { countsText, faultLines, guaranteeLines, quantilesText, verdictLines } from "./print.js";
 
 /** The exit code is 1 if something is wrong with the cluster or with the run itself. */
 export async function liveCommand(options: Options, scenario: string): Promise<number> {
@@ -30,7 +31,7 @@ export async function liveCommand(options: Options, scenario: string): Promise<n
     writeText(page, runPage({ title, ...readRun(history), failures }));
   }
   const { events: _, ...summary } = report;
-  process.stdout.write(json ? `${JSON.stringify(summary)}\n` : liveText(report));
+  process.stdout.write(json ? `${JSON.stringify(summary)}\n` : liveText(report, options.verbose));
   return report.failures.length === 0 ? 0 : 1;
 }
 
@@ -49,24 +50,29 @@ function harnessObject(scenario: string, seed: number, { message }: Error): obje
   };
 }
 
-function liveText(report: LiveReport): string {
+function liveText(report: LiveReport, verbose: boolean): string {
   const { scenario, seed, seconds, operations, availability, failures } = report;
   const { ok, fail, info } = operations;
   const gaps = availability.nemeses.map(({ name, episodes, longestGapMs, failovers }) => {
     const failover = failovers === undefined ? "" : `, failover ${quantilesText(failovers)}`;
     return `  ${name} × ${episodes}: longest gap ${longestGapMs} ms${failover}`;
   });
-  return [
-    `live ${scenario}, seed ${seed}: ${seconds} s, ` +
-      `${ok} operations ok, ${fail} failed, ${info} of unknown end`,
-    `faults: ${countsText(report.faults)}`,
+  const counters = [
     `skipped: ${countsText(report.skipped)}`,
     `indeterminate: ${countsText(report.indeterminate)}`,
     `coverage: ${countsText(report.coverage)}`,
+  ];
+  return [
+    `live ${scenario}, seed ${seed}: ${seconds} s, ` +
+      `${ok} operations ok, ${fail} failed, ${info} of unknown end`,
+    ...faultLines(report.faults),
+    ...guaranteeLines(takeCheckCounts(), failures),
+    "",
+    ...(verbose ? counters : []),
     ...gaps,
     `failover ${quantilesText(availability.failovers)}`,
-    failures.length === 0 ? "no failures" : `${failures.length} failures:`,
-    ...failures.map(({ invariant, message, replay }) => `${invariant}: ${message}\n  ${replay}`),
+    ...failures.map(({ message }) => message),
+    ...verdictLines(failures),
     "",
   ].join("\n");
 }

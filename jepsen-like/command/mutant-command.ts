@@ -1,33 +1,32 @@
-// `npm run chaos -- --mutant NAME`: one run of the program without one rule of the protocol, with
-// the same options as any run of one seed. So people can see what the rule is there for.
+// `npm run chaos -- --mutant NAME`: builds the simulator without one rule of the protocol, and
+// shows the first run that violates a guarantee because of it.
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
-import { fileURLToPath } from "node:url";
+import { fileURLToPath, pathToFileURL } from "node:url";
 import type { Plugin } from "esbuild";
 import { catalogue } from "../mutants/catalogue.js";
 import { MarkedSource, type MutatedFile, root } from "../mutants/marked-source.js";
 import type { Mutant, ScenarioMutant } from "../mutants/mutant.js";
 import { builtProgram } from "../pool/worker-program.js";
+import { simScenarios } from "../scenarios/registry.js";
 import { type Options, UsageError } from "./options.js";
 
-const program = fileURLToPath(new URL("../run.ts", import.meta.url));
+const program = fileURLToPath(new URL("./mutant-search.ts", import.meta.url));
 
-/** The exit code is that of the run: 1 if the missing rule was noticed. */
+/** The exit code is 1 if the mutant was caught, and 3 if it survived the search. */
 export async function mutantCommand(options: Options): Promise<number> {
   const mutant = scenarioMutant(options.mutant);
   const file = new MarkedSource().mutated(mutant);
   process.stderr.write(`${mutant.name}: ${file.path} without ⚑ ${mutant.at} (${mutant.rule})\n`);
-  const scenario = options.scenario ?? mutant.scenarios[0] ?? "swarm";
-  const args = ["--scenario", scenario, "--seed", `${options.firstSeed}`];
-  if (options.trace) args.push("--trace");
-  if (options.json) args.push("--json");
-  if (options.history !== undefined) args.push("--history", options.history);
-  if (options.report !== undefined) args.push("--report", options.report);
+  const scenarios = options.scenario === undefined ? mutant.scenarios : [options.scenario];
+  const unknown = scenarios.find((name) => !simScenarios().some((one) => one.name === name));
+  if (unknown !== undefined) throw new UsageError(`unknown scenario "${unknown}"; see --list`);
   const built = await builtProgram(program, [inPlaceOf(file)]);
-  const child = spawn(process.execPath, [built, ...args], { stdio: "inherit" });
+  const args = [built, scenarios.join(), ...process.argv.slice(2)];
+  const child = spawn(process.execPath, args, { stdio: "inherit" });
   const [code] = (await once(child, "close")) as [number | null];
   return code ?? 130;
 }
@@ -57,7 +56,10 @@ function inPlaceOf({ path, text }: MutatedFile): Plugin {
     name: "mutant",
     setup: (build) => {
       build.onLoad({ filter: /\.ts$/ }, ({ path: file }) => {
-        return { contents: file === changed ? text : readFileSync(file, "utf8"), loader: "ts" };
+        const source = file === changed ? text : readFileSync(file, "utf8");
+        // Modules locate their assets relative to their source, not to the bundle.
+        const url = JSON.stringify(pathToFileURL(file));
+        return { contents: source.replaceAll("import.meta.url", () => url), loader: "ts" };
       });
     },
   };

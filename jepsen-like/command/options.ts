@@ -20,10 +20,12 @@ export const usage = `usage: npm run chaos -- [options]      (npm run -s chaos: 
                       as a page
   --mutants           take one rule of the protocol away at a time, and demand that it is found;
                       with --scenario only what that scenario shall find
-  --mutant NAME       run one seed without that rule; NAME is a mutant's or a marker's (⚑ NAME)
+  --mutant NAME       remove one rule and search seeds until a guarantee is violated;
+                      NAME is a mutant's or a marker's (⚑ NAME)
   --plan FILE.json    run a plan, as the shrinker prints it
   --check FILE        judge a history file, also one made elsewhere
   --trace             print every event of the run (one seed)
+  --verbose           also print the coverage counters and the longest outage per fault
   --json              print one JSON object and nothing else
 `;
 
@@ -46,6 +48,7 @@ export type Options = {
   /** The file of `--check` or `--plan`. */
   readonly file: string;
   readonly trace: boolean;
+  readonly verbose: boolean;
   readonly json: boolean;
 };
 
@@ -70,6 +73,7 @@ const config = {
   plan: { type: "string" },
   check: { type: "string" },
   trace: { type: "boolean", default: false },
+  verbose: { type: "boolean", default: false },
   json: { type: "boolean", default: false },
   help: { type: "boolean", default: false },
 } as const satisfies ParseArgsConfig["options"];
@@ -84,13 +88,14 @@ export function readOptions(args: readonly string[]): Options {
     const both = isGiven(values[first]) && isGiven(values[second]);
     if (both) throw new UsageError(`--${first} and --${second} exclude each other`);
   }
-  const single = values.seed !== undefined || values.mutant !== undefined;
+  const single = values.seed !== undefined;
   const firstSeed = seedOf(single ? "seed" : "first-seed", values.seed ?? values["first-seed"]);
   const minutes = values.minutes === undefined ? undefined : minutesOf(values.minutes);
   const unbounded = minutes === undefined ? 100 : Number.POSITIVE_INFINITY;
   const asked = values.seeds === undefined ? unbounded : countOf(values.seeds);
   const seeds = single || values.plan !== undefined ? 1 : asked;
-  if (trace && seeds !== 1) throw new UsageError("--trace wants one seed: --seed N");
+  if (trace && seeds !== 1 && values.mutant === undefined)
+    throw new UsageError("--trace wants one seed: --seed N");
   const many = values.seeds !== undefined && asked > 1;
   if (world === "live" && (many || values.plan !== undefined)) {
     throw new UsageError("--seeds and --plan are of the simulated world; a live run has one seed");
@@ -117,6 +122,7 @@ export function readOptions(args: readonly string[]): Options {
     file: values.check ?? values.plan ?? "",
     trace,
     json,
+    verbose: values.verbose,
   };
 }
 
@@ -136,7 +142,6 @@ const conflicts: readonly (readonly [keyof Values, keyof Values])[] = [
   ["mutant", "mutants"],
   ["mutant", "check"],
   ["mutant", "plan"],
-  ["mutant", "seeds"],
 ];
 
 function isGiven(value: string | boolean | undefined): boolean {

@@ -1,6 +1,7 @@
 // `npm run chaos` in the simulated world: runs seeds on all cores, or one plan, reports failures
 // and coverage, and shrinks the first failure.
 
+import { takeCheckCounts } from "../invariants/violation.js";
 import { type FinishedJob, runSeeds } from "../pool/seed-pool.js";
 import { runPage } from "../report/run-page.js";
 import { type Plan, planOf } from "../scenarios/plan.js";
@@ -23,11 +24,11 @@ const progressSeeds = 500;
 
 /** Exit codes: 0 clean, 1 something was found, 130 interrupted. */
 export async function simCommand(options: Options, scenario: string, stop: Stop): Promise<number> {
-  const { task, file, firstSeed, seeds, json } = options;
+  const { task, file, firstSeed, seeds, json, mutant, verbose } = options;
   const plan = task === "plan" ? readPlan(file) : undefined;
   const totals =
     plan === undefined
-      ? new Totals(scenario, (seed) => replayLine(scenario, seed))
+      ? new Totals(scenario, (seed) => replayLine(scenario, seed, mutant))
       : new Totals("plan", () => `npm run chaos -- --plan ${file} --trace`);
   const run: SeedRun = (seed, watch) =>
     plan === undefined ? runScenario(scenario, seed, watch) : runPlan(plan, watch);
@@ -49,10 +50,11 @@ export async function simCommand(options: Options, scenario: string, stop: Stop)
     await runMany(options, scenario, stop, hear);
     if (isRecorded(options)) runHere(options, scenario, (watch) => run(shown, watch));
   }
-  const minimal = stop.aborted ? undefined : minimize(totals, plan);
+  // A shrunk plan could not be replayed with the mutant.
+  const minimal = stop.aborted || mutant !== "" ? undefined : minimize(totals, plan);
   const more = { ...(minimal ?? {}), ...(stop.aborted ? { interrupted: true } : {}) };
   if (json) process.stdout.write(`${JSON.stringify(summaryObject(totals, more))}\n`);
-  else process.stdout.write(summaryText(totals) + minimalText(minimal));
+  else process.stdout.write(summaryText(totals, verbose) + minimalText(minimal));
   if (stop.aborted) return 130;
   return totals.failures.length === 0 && totals.missing().length === 0 ? 0 : 1;
 }
@@ -94,6 +96,7 @@ function runHere(
   const recording = isRecorded(options) ? new Recording() : undefined;
   const out = json ? process.stderr : process.stdout;
   const print = trace ? (line: string): void => void out.write(`${line}\n`) : undefined;
+  takeCheckCounts();
   const began = performance.now();
   const report = run({ print, recording });
   const milliseconds = performance.now() - began;
@@ -105,7 +108,7 @@ function runHere(
     if (path !== undefined) writeRun(path, { history, events });
     if (page !== undefined) writeText(page, runPage({ title, history, events, failures }));
   }
-  return { ...report, milliseconds };
+  return { ...report, checks: takeCheckCounts(), milliseconds };
 }
 
 type Minimal = {

@@ -25,6 +25,7 @@ export class Totals {
   readonly scenario: string;
   readonly failures: Failure[] = [];
   readonly faults: Record<string, number> = {};
+  readonly checks: Record<string, number> = {};
   seeds = 0;
   coverage: Coverage | undefined;
   availability: SeedAvailability = noAvailability;
@@ -58,9 +59,8 @@ export class Totals {
       const { by: invariant, message } = failure;
       this.failures.push({ seed, invariant, message, replay: this.#replay(seed) });
     }
-    for (const [name, count] of Object.entries(report.faults)) {
-      this.faults[name] = (this.faults[name] ?? 0) + count;
-    }
+    addCounts(this.faults, report.faults);
+    addCounts(this.checks, report.checks ?? {});
     this.coverage = this.coverage === undefined ? coverage : addCoverage(this.coverage, coverage);
     this.availability = addAvailability(this.availability, report.availability);
     this.virtualMs += report.virtualMs;
@@ -81,8 +81,14 @@ export class Totals {
   }
 }
 
+function addCounts(sums: Record<string, number>, counts: Partial<Record<string, number>>): void {
+  for (const [name, count = 0] of Object.entries(counts)) sums[name] = (sums[name] ?? 0) + count;
+}
+
 /** The command that replays a seed of a scenario. */
-export function replayLine(scenario: string, seed: number): string {
+export function replayLine(scenario: string, seed: number, mutant = ""): string {
+  if (mutant !== "")
+    return `npm run chaos -- --mutant ${mutant} --scenario ${scenario} --seed ${seed} --trace`;
   const named = scenario === "swarm" ? "" : ` --scenario ${scenario}`;
   return `npm run chaos --${named} --seed ${seed} --trace`;
 }

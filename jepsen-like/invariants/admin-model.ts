@@ -10,7 +10,7 @@ import {
   type SeenNamespace,
 } from "../admin-history.js";
 import { checkLinearizable, type Model, type Timed } from "./linearizability.js";
-import { demand, Violation } from "./violation.js";
+import { countCheck, demand, Violation } from "./violation.js";
 
 /** Version 0 = it does not exist. A version that no answer contained is named after its request. */
 type NamespaceState = Omit<SeenNamespace, "version"> & { readonly version: number | string };
@@ -112,6 +112,7 @@ function checkNamespace(
   }));
   const last = Number.MAX_VALUE;
   events.push({ operation: { atEnd: seen }, invokedAt: last, endedAt: last });
+  countCheck("admin");
   const verdict = checkLinearizable(namespaceModel, events);
   if (verdict.kind === "linearizable") return;
   const lines = [...operations.map(adminText), `at the end ${JSON.stringify(seen)}`].join("\n");

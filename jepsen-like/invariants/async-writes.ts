@@ -9,7 +9,7 @@ import { slotOf } from "../../src/model/slot.js";
 import { type Operation, operationText } from "../history.js";
 import { checkLinearizable, type Model } from "./linearizability.js";
 import { type KeyEvent, lastAttemptAt, mayComeAgain, timedEvents } from "./object-models.js";
-import { demand, Violation } from "./violation.js";
+import { countCheck, demand, Violation } from "./violation.js";
 
 /** The relevant fields of a loss record. */
 export type Loss = Pick<LossRecord, "shard" | "toEpoch" | "keptThrough"> & {
@@ -137,6 +137,7 @@ export function checkEpochs(
       [...ours, ...perhaps.map(asUnknown)],
       drops.map(() => begin),
     );
+    countCheck("async");
     const verdict = checkLinearizable(fromAnywhere(model), events);
     if (verdict.kind === "linearizable") continue;
     const lines = ours.slice(0, 50).map(operationText).join("\n");

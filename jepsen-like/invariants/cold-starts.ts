@@ -8,7 +8,7 @@ import type { ShardId } from "../../src/model/ids.js";
 import type { Member, Shard } from "../../src/model/shard-map.js";
 import type { SimCluster } from "../world/sim/sim-cluster.js";
 import type { SimNode } from "../world/sim/sim-node.js";
-import { Violation } from "./violation.js";
+import { countCheck, Violation } from "./violation.js";
 
 /** A shard that has no primary which may serve. */
 type Outage = { readonly since: number; isRegionLost: boolean };
@@ -29,6 +29,7 @@ export class ColdStartWatch {
       const last = before.shards[shard.id];
       const isNew = last !== undefined && last.epoch > 0 && last.epoch !== shard.epoch;
       if (isNew && shard.coldEpoch === shard.epoch) {
+        countCheck("I31");
         this.#checkPatience(last, before);
         // A script may lose single messages of a link that is open.
         if (this.#cluster.network.intercept === undefined) checkShard(this.#cluster, last, before);

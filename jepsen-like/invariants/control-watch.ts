@@ -7,7 +7,7 @@ import { stateHash } from "../../src/control/state/state-hash.js";
 import type { NodeId } from "../../src/model/ids.js";
 import { lastRenumbering } from "../../src/model/shard-map.js";
 import type { RunningNode, SimNode } from "../world/sim/sim-node.js";
-import { type InvariantName, Violation } from "./violation.js";
+import { countCheck, demand, type InvariantName, Violation } from "./violation.js";
 
 export class ControlWatch {
   /** The last state that each node's present process applied. */
@@ -76,6 +76,9 @@ export class ControlWatch {
     const broken = restored
       ? (brokenState(after) ?? fallen(before, after))
       : brokenInvariant(before, after);
+    countCheck("I6");
+    countCheck("I12");
+    countCheck("I15");
     if (broken === undefined) return;
     const named = /\bI\d+/.exec(broken)?.[0] ?? "I6";
     const where = `${node}, ${before.appliedIndex} → ${after.appliedIndex}`;
@@ -86,9 +89,12 @@ export class ControlWatch {
     const hash = stateHash(state);
     const earlier = this.#hashes.get(state.appliedIndex);
     if (earlier === undefined) this.#hashes.set(state.appliedIndex, hash);
-    else if (earlier !== hash) {
-      throw new Violation("I4", `${node} has another state at index ${state.appliedIndex}`);
-    }
+    else
+      demand(
+        earlier === hash,
+        "I4",
+        () => `${node} has another state at index ${state.appliedIndex}`,
+      );
   }
 }
 

@@ -11,7 +11,7 @@ import { checkLinearizable, type Model } from "./linearizability.js";
 import { checkMember } from "./members.js";
 import { counterModel, type KeyEvent, registerModel, timedEvents } from "./object-models.js";
 import { checkVersionOrder } from "./version-order.js";
-import { demand, Violation } from "./violation.js";
+import { countCheck, demand, Violation } from "./violation.js";
 
 /** The facts about a namespace that the checkers need. */
 export type CheckedNamespace = {
@@ -55,6 +55,7 @@ export function checkHistory(
     for (const [key, operations] of history.byKey(namespace.name)) {
       checkNoPhantom(operations);
       const byEpoch = (operation: Operation): string => String(operation.answer?.epoch ?? 0);
+      countCheck("version-order");
       const order = checkVersionOrder(operations, namespace.insync ? () => "" : byEpoch);
       if (order !== undefined) throw new Violation("version-order", order.message);
       const cold = facts.coldStarts(namespace.name, key);
@@ -111,6 +112,7 @@ type KeyFacts = {
 function checkKey(operations: readonly Operation[], { model, cold, stoodStillMs }: KeyFacts): void {
   const linearizable = operations.filter((one) => one.action.f !== "get" || one.linearizable);
   const events = timedEvents(linearizable, cold, stoodStillMs);
+  countCheck("linearizability");
   const verdict = checkLinearizable(model, events);
   if (verdict.kind === "linearizable") return;
   if (verdict.kind === "unknown") {

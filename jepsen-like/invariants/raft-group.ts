@@ -6,6 +6,7 @@ import { bytesEqual } from "../../src/base/bytes.js";
 import { type LogIndex, logIndex, type NodeId, type Term } from "../../src/model/ids.js";
 import type { LogEntry } from "../../src/raft/log-entry.js";
 import type { RaftStatus } from "../../src/raft/status.js";
+import { countCheck } from "./violation.js";
 
 /** The part of a node that the group checker needs. `Raft` has this shape. */
 export type ObservedNode = {
@@ -44,6 +45,7 @@ export class GroupChecker {
     const before = this.#seen.get(id);
     const { term, commitIndex } = status;
     if (before !== undefined) {
+      countCheck("I5");
       assert(term >= before.term, () => `I5: ${id} in term ${term} after ${before.term}`);
       assert(commitIndex >= before.commitIndex, () => `I5: ${id} commit ${commitIndex} fell`);
     }
@@ -69,6 +71,7 @@ export class GroupChecker {
   }
 
   #checkLeader(id: NodeId, node: ObservedNode, status: RaftStatus, isNew: boolean): void {
+    countCheck("I1");
     const other = this.#leaders.get(status.term);
     assert(other === undefined || other === id, () => `I1: ${other} and ${id} lead ${status.term}`);
     this.#leaders.set(status.term, id);
@@ -76,6 +79,7 @@ export class GroupChecker {
     // A leader of an old term, elected late, need not have what later terms committed.
     const owed = this.#committedIn.findIndex((term) => term >= status.term);
     const last = this.#base + (owed < 0 ? this.#committed.length : owed);
+    countCheck("I3");
     assert(status.lastIndex >= last, () => `I3: ${id} leads with a short log`);
     for (let i = status.purgedIndex + 1; i <= last; i++) {
       const entry = node.entryAt(logIndex(i));
@@ -95,8 +99,10 @@ export class GroupChecker {
       assert(index === next, () => `committed ${index} of ${id} is next`);
       this.#committed.push(entry);
       this.#committedIn.push(term);
-    } else
+    } else {
+      countCheck("I2");
       assert(sameEntry(earlier, entry), () => `I2, I3: ${id} committed another entry at ${index}`);
+    }
   }
 }
 

@@ -35,11 +35,29 @@ export class Violation extends Error {
   }
 }
 
+/** How often each invariant was evaluated. */
+export type CheckCounts = Partial<Record<InvariantName, number>>;
+
+let checks: CheckCounts = {};
+
+/** Counts an evaluation that does not go through {@link demand}. */
+export function countCheck(invariant: InvariantName): void {
+  checks[invariant] = (checks[invariant] ?? 0) + 1;
+}
+
+/** The evaluations in this process since the previous call. */
+export function takeCheckCounts(): CheckCounts {
+  const taken = checks;
+  checks = {};
+  return taken;
+}
+
 /** Stops the run unless `condition` holds. */
 export function demand(
   condition: boolean,
   invariant: InvariantName,
   message: () => string,
 ): asserts condition {
+  countCheck(invariant);
   if (!condition) throw new Violation(invariant, message());
 }

@@ -48,7 +48,7 @@ function run({ scenario, seed }: Trial): SeedReport {
  * The name of the checker that noticed; undefined = none. A script that did not reach its goal, or
  * a program that merely crashed, proves nothing about the suite.
  */
-function killedBy({ by, message }: NonNullable<SeedReport["failure"]>): string | undefined {
+export function killedBy({ by, message }: NonNullable<SeedReport["failure"]>): string | undefined {
   if (by === AssertionError.name)
     return `assertion ${/\b[IR]\d+\b/.exec(message)?.[0] ?? ""}`.trim();
   if (by === "stage" || /Error$/.test(by) || by === "error") return undefined;

@@ -4,6 +4,7 @@
 import { type ChildProcess, fork } from "node:child_process";
 import { availableParallelism } from "node:os";
 import { RingBuffer } from "../../src/base/ring-buffer.js";
+import type { CheckCounts } from "../invariants/violation.js";
 import { noAvailability } from "../scenarios/availability.js";
 import { noCoverage } from "../scenarios/coverage.js";
 import type { Plan } from "../scenarios/plan.js";
@@ -16,7 +17,11 @@ export type SeedJob =
   | { readonly plan: Plan };
 
 /** The result of a job, and how long it took on its core. */
-export type FinishedJob = SeedReport & { readonly milliseconds: number };
+export type FinishedJob = SeedReport & {
+  /** Absent if the process died. */
+  readonly checks?: CheckCounts;
+  readonly milliseconds: number;
+};
 
 export type PoolOptions = {
   /** Child processes; default: the number of cores. */

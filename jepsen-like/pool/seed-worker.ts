@@ -1,5 +1,6 @@
 // A child process of the pool: runs one job after the other, and ends with its parent.
 
+import { takeCheckCounts } from "../invariants/violation.js";
 import { runScenario } from "../scenarios/run-scenario.js";
 import { runPlan } from "../scenarios/run-seed.js";
 import type { FinishedJob, SeedJob } from "./seed-pool.js";
@@ -11,11 +12,13 @@ function run(job: SeedJob): FinishedJob {
   const began = performance.now();
   const go = () => ("plan" in job ? runPlan(job.plan) : runScenario(job.scenario, job.seed));
   Error.stackTraceLimit = 0;
+  takeCheckCounts();
   let report = go();
+  const checks = takeCheckCounts();
   const milliseconds = performance.now() - began;
   Error.stackTraceLimit = framesShown;
   if (report.failure !== undefined) report = go();
-  return { ...report, milliseconds };
+  return { ...report, checks, milliseconds };
 }
 
 process.on("message", (job: SeedJob) => {

@@ -2,6 +2,7 @@
 // gap during each nemesis, and the duration of failovers and hand-overs, in virtual time.
 
 import { utf8 } from "../../src/base/bytes.js";
+import { defaultSettings } from "../../src/model/settings.js";
 import { slotOf } from "../../src/model/slot.js";
 import type { Operation } from "../history.js";
 import type { SimCluster } from "../world/sim/sim-cluster.js";
@@ -17,6 +18,8 @@ export type SeedAvailability = {
   readonly longestGapMsByFault: Readonly<Record<string, number>>;
   /** From the first call that had to wait to the first ok of the epoch that a failover began. */
   readonly failoverMs: readonly number[];
+  /** Those during which one killed process was the only fault, with the default lease. */
+  readonly crashFailoverMs: readonly number[];
   /** The same for epochs that a planned hand-over began. */
   readonly handOverMs: readonly number[];
   /** Refusals that sent a client to another node. */
@@ -28,6 +31,7 @@ export const noAvailability: SeedAvailability = {
   longestGapMs: 0,
   longestGapMsByFault: {},
   failoverMs: [],
+  crashFailoverMs: [],
   handOverMs: [],
   redirects: 0,
 };
@@ -42,6 +46,8 @@ export const aftermathMs = 1500;
 export function availabilityOf(cluster: SimCluster, spans: readonly FaultSpan[]): SeedAvailability {
   const takeovers = takeoverKinds(cluster);
   const failoverMs: number[] = [];
+  const crashFailoverMs: number[] = [];
+  const hasDefaultLease = cluster.control.newest.settings.leaseMs === defaultSettings.leaseMs;
   const handOverMs: number[] = [];
   const byFault: Record<string, number> = {};
   let longestGapMs = 0;
@@ -55,10 +61,27 @@ export function availabilityOf(cluster: SimCluster, spans: readonly FaultSpan[])
       const kind = takeovers.get(`${shard} ${gap.epoch}`);
       if (kind === "failover") failoverMs.push(gap.ms);
       else if (kind === "hand-over") handOverMs.push(gap.ms);
+      if (kind === "failover" && hasDefaultLease && isSingleCrash(gap, spans)) {
+        crashFailoverMs.push(gap.ms);
+      }
     }
   }
   const { redirects } = cluster.facts;
-  return { longestGapMs, longestGapMsByFault: byFault, failoverMs, handOverMs, redirects };
+  return {
+    longestGapMs,
+    longestGapMsByFault: byFault,
+    failoverMs,
+    crashFailoverMs,
+    handOverMs,
+    redirects,
+  };
+}
+
+function isSingleCrash(gap: Gap, spans: readonly FaultSpan[]): boolean {
+  const active = spans.filter(
+    ({ from, until }) => from <= gap.from + gap.ms && gap.from <= until + aftermathMs,
+  );
+  return active.length === 1 && /^kill(?:-primary|-leader)?$/.test(active[0]?.name ?? "");
 }
 
 /** Combines the results of two runs. */
@@ -71,6 +94,7 @@ export function addAvailability(a: SeedAvailability, b: SeedAvailability): SeedA
     longestGapMs: Math.max(a.longestGapMs, b.longestGapMs),
     longestGapMsByFault: byFault,
     failoverMs: [...a.failoverMs, ...b.failoverMs],
+    crashFailoverMs: [...a.crashFailoverMs, ...b.crashFailoverMs],
     handOverMs: [...a.handOverMs, ...b.handOverMs],
     redirects: a.redirects + b.redirects,
   };

@@ -123,11 +123,13 @@ describe("the gate of a run", () => {
 });
 
 describe("the command", () => {
-  it("runs one seed without a rule of the protocol, found by its marker", async () => {
-    const { code, stdout, stderr } = await chaos("--mutant", "lease-last", "--seed", "6", "--json");
-    expect(stderr).toContain("src/driver/shard/shard-answers.ts without ⚑ lease-last");
-    const summary = JSON.parse(stdout) as { failures: { invariant: string }[] };
-    expect(summary.failures.map(({ invariant }) => invariant)).toEqual(["I7"]);
+  it("searches seeds until a mutant is caught, names the guarantee and writes the page", async () => {
+    const page = join(folder, "mutant.html");
+    const { code, stdout, stderr } = await chaos("--mutant", "lease-last", "--report", page);
+    expect(stderr).toMatch(/without ⚑ lease-last.*was caught in run/s);
+    expect(stdout).toMatch(/VIOLATED +[\d,]+ {2}at most one node serves a key as primary/);
+    expect(stdout).toMatch(/npm run chaos -- --mutant lease-last --scenario \S+ --seed \d+/);
+    expect(readFileSync(page, "utf8")).toContain("I7");
     expect(code).toBe(1);
   });
 
@@ -145,6 +147,7 @@ describe("the command", () => {
     expect(Object.keys(summary)).toEqual(
       expect.arrayContaining(["seedsPerMinute", "faults", "coverage", "slowestSeed"]),
     );
+    expect(summary["checks"]).toMatchObject({ I1: expect.any(Number), I7: expect.any(Number) });
     expect(summary["seedsPerMinute"]).toBeGreaterThan(0);
     expect(code).toBe(0);
   });
@@ -153,7 +156,10 @@ describe("the command", () => {
     const path = join(folder, "run.jsonl");
     const page = join(folder, "run.html");
     const args = ["--scenario", "register-insync", "--seed", "2", "--history", path];
-    expect(await chaos(...args, "--report", page)).toMatchObject({ code: 0 });
+    const run = await chaos(...args, "--report", page);
+    expect(run.code).toBe(0);
+    expect(run.stdout).toMatch(/Faults injected: [1-9].*held +[1-9][\d,]* {2}the history of each/s);
+    expect(run.stdout).not.toContain("Coverage counters");
     expect(readFileSync(page, "utf8")).toMatch(/^<!doctype html>/);
     expect(await chaos("--check", path)).toMatchObject({ code: 0 });
     const forged = readFileSync(path, "utf8").replace(

@@ -1,0 +1,37 @@
+// The program that mutant-command.ts builds with a mutant. Its arguments are the scenarios to
+// search, separated by commas, and the options of `npm run chaos`.
+
+import { killedBy, type Trial } from "../mutants/judge.js";
+import { runScenario } from "../scenarios/run-scenario.js";
+import { readOptions, seedsFrom } from "./options.js";
+import { simCommand } from "./sim-command.js";
+
+const [names = "", ...args] = process.argv.slice(2);
+const options = readOptions(args);
+const survivedCode = 3;
+
+/** Returns the first run that catches the mutant, or else the last one. */
+function search(): Trial & { readonly runs: number; readonly isCaught: boolean } {
+  const deadline = performance.now() + (options.minutes ?? Number.POSITIVE_INFINITY) * 60_000;
+  let last = { scenario: "", seed: 0, runs: 0, isCaught: false };
+  for (const seed of seedsFrom(options.firstSeed, options.seeds)) {
+    for (const scenario of names.split(",")) {
+      const { failure } = runScenario(scenario, seed);
+      const isCaught = failure !== undefined && killedBy(failure) !== undefined;
+      last = { scenario, seed, runs: last.runs + 1, isCaught };
+      if (isCaught || performance.now() >= deadline) return last;
+    }
+  }
+  return last;
+}
+
+const { scenario, seed, runs, isCaught } = search();
+const code = await simCommand({ ...options, firstSeed: seed, seeds: 1 }, scenario, {
+  aborted: false,
+});
+process.stderr.write(
+  isCaught
+    ? `the mutant was caught in run ${runs}: ${scenario}, seed ${seed}\n`
+    : `the mutant SURVIVED ${runs} run(s); search further with --seeds N\n`,
+);
+process.exitCode = isCaught ? code : survivedCode;
