@@ -5,6 +5,8 @@
 import { runCachectl } from "./program.js";
 import { processTerminal } from "./terminal.js";
 
-const code = await runCachectl(process.argv.slice(2), processTerminal());
-// Open channels to a silent node must not keep a finished command alive.
-process.stdout.write("", () => process.stderr.write("", () => process.exit(code)));
+// No top-level await: the build turns this file into a plain script (scripts/bundle-cachectl.js).
+void runCachectl(process.argv.slice(2), processTerminal()).then((code) => {
+  // Open channels to a silent node must not keep a finished command alive.
+  process.stdout.write("", () => process.stderr.write("", () => process.exit(code)));
+});

@@ -1,20 +1,13 @@
 // Makes dist/client/: the client library with all packages that it needs. Node.js always loads the
 // same file, client.cjs, so that `import` and `require` give the same classes. Bundlers get modules
 // (.js). What it offers follows from the exports of package.json.
-import {
-  cpSync,
-  existsSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from "node:fs";
+import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { build } from "esbuild";
 import { rollup } from "rollup";
 import { dts } from "rollup-plugin-dts";
+import { withoutUnused, writeLicences } from "./bundled-packages.js";
 
 const root = resolve(dirname(fileURLToPath(import.meta.url)), "..");
 const target = join(root, "dist/client");
@@ -33,18 +26,6 @@ function modules() {
     return { name, ...files, isAlone: module === undefined };
   });
 }
-
-/**
- * Leaves out a package that only parts of grpc-js ask for which the client does not use. Whoever
- * bundles the client would have to have it.
- */
-const withoutUnused = {
-  name: "without-unused",
-  setup({ onResolve, onLoad }) {
-    onResolve({ filter: /^@grpc\/proto-loader$/ }, ({ path }) => ({ path, namespace: "unused" }));
-    onLoad({ filter: /./, namespace: "unused" }, () => ({ contents: "" }));
-  },
-};
 
 /**
  * The adapter for Kysely watches the copy of Kysely that the application has, and `import` and
@@ -161,22 +142,6 @@ async function bundleTypes(entries) {
   }
 }
 
-/** The licences of all packages whose code is inside. */
-function licencesOf(inputs) {
-  const folders = new Set(
-    inputs.flatMap((path) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path) ?? []),
-  );
-  return [...folders].sort().map((folder) => {
-    const { name, version, license } = JSON.parse(
-      readFileSync(join(root, folder, "package.json"), "utf8"),
-    );
-    const file = readdirSync(join(root, folder)).find((each) => /^licen[cs]e/i.test(each));
-    const text =
-      file === undefined ? "" : `\n${readFileSync(join(root, folder, file), "utf8").trim()}\n`;
-    return `${name} ${version}, licence ${license}\n${text}`;
-  });
-}
-
 const stamp = readFileSync(join(root, "dist/.stamp"), "utf8");
 const stampFile = join(target, ".stamp");
 if (!existsSync(stampFile) || readFileSync(stampFile, "utf8") !== stamp) {
@@ -189,7 +154,6 @@ if (!existsSync(stampFile) || readFileSync(stampFile, "utf8") !== stamp) {
   const [inputs] = await Promise.all(work);
   mkdirSync(join(target, "node"));
   for (const entry of entries) await writeModule(entry);
-  const rule = `\n${"-".repeat(80)}\n\n`;
-  writeFileSync(join(target, "THIRD-PARTY-LICENSES.txt"), licencesOf(inputs).join(rule));
+  writeLicences(root, inputs, target);
   cpSync(join(root, "dist/.stamp"), stampFile);
 }

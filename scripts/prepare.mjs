@@ -50,10 +50,10 @@ function findCompiler() {
 /** A hash over the name and content of every file that can change what dist/ holds. */
 function hashInputs(compilerVersion) {
   const hash = createHash("sha256").update(`typescript ${compilerVersion}\n`);
-  const single = ["package.json", "tsconfig.json", "tsconfig.build.json", "scripts/prepare.mjs"];
+  const single = ["package.json", "tsconfig.json", "tsconfig.build.json"];
   const inputs = [
     ...single.map((name) => join(root, name)).filter((path) => existsSync(path)),
-    ...["src", "cli", "proto"].flatMap((name) => filesBelow(join(root, name))),
+    ...["src", "cli", "proto", "scripts"].flatMap((name) => filesBelow(join(root, name))),
   ];
   for (const path of inputs) {
     const content = readFileSync(path);
@@ -233,6 +233,10 @@ async function main() {
     copyAssets(built);
     bundlePage(built);
     await bundleNode(built);
+    if (existsSync(join(built, "cli/program.js"))) {
+      const { bundleCachectl } = await import("./bundle-cachectl.js");
+      await bundleCachectl(root, join(built, "cli"));
+    }
     makeExecutable(built);
     writeFileSync(join(built, ".stamp"), stamp);
     publish(built, stamp);

@@ -3,8 +3,8 @@
 // --recover-from`.
 
 import { spawnSync } from "node:child_process";
+import { createRequire } from "node:module";
 import { resolve } from "node:path";
-import { fileURLToPath } from "node:url";
 import type { Command } from "commander";
 import { CacheError } from "../../src/sdk/index.js";
 import { UsageError } from "../exit-code.js";
@@ -49,7 +49,7 @@ export function addRecover(raft: Command, register: RegisterVerb): void {
 }
 
 function run({ fromSnapshot, data, id }: Options): Recovered {
-  const root = fileURLToPath(import.meta.resolve("holdfast/package.json"));
+  const root = createRequire(import.meta.url).resolve("holdfast/package.json");
   const program = resolve(root, "../dist/src/server/main.js");
   const words = ["--recover-from", resolve(fromSnapshot), "--data", resolve(data), "--id", id];
   const { status, stdout, stderr } = spawnSync(process.execPath, [program, ...words], {
