@@ -18,8 +18,14 @@ export type Codec<Value> = {
   readonly decodeRange?: ((frame: Buffer, from: number, to: number) => Value) | undefined;
 };
 
-/** The identity codec for `Uint8Array` values. It is the default. */
-export const bytes: Codec<Uint8Array> = { encode: (value) => value, decode: (value) => value };
+/** `string` if values are bytes, as with the default codec. */
+export type TextFor<Value> = Value extends Uint8Array ? string : never;
+
+/** The default codec. Reads return bytes; writes also accept a string, stored as UTF-8. */
+export const bytes: Codec<Uint8Array> = {
+  encode: (value) => (typeof value === "string" ? text.encode(value) : value),
+  decode: (value) => value,
+};
 
 /** A codec for strings, stored as UTF-8. Rejects strings with an unpaired surrogate. */
 export const text: Codec<string> = {

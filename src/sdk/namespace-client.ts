@@ -27,7 +27,7 @@ import { OperationRun } from "./call/operation-run.js";
 import type { RunParts } from "./call/run-parts.js";
 import type { UnderWay } from "./call/under-way.js";
 import { type CallOptions, callNames, checkCallOptions, noOptions } from "./call-options.js";
-import type { Codec } from "./codec.js";
+import type { Codec, TextFor } from "./codec.js";
 import type { Ask } from "./coordination/ask.js";
 import { type LeaderOptions, Leadership } from "./coordination/leader.js";
 import { type LimitOptions, type LimitResult, takeLimit } from "./coordination/limit.js";
@@ -230,7 +230,10 @@ export class NamespaceClient<Value> {
     return this.#loading().many(keys, loader, options);
   }
 
+  /** Without a codec, writes a string as UTF-8. */
+  set(key: Key, value: Value | TextFor<Value>, options?: SetOptions): Promise<SetResult>;
   /** Writes an item. Retries never apply the write twice. */
+  set(key: Key, value: Value, options?: SetOptions): Promise<SetResult>;
   set(key: Key, value: Value, options: SetOptions = noOptions): Promise<SetResult> {
     if (options !== noOptions) warnOfOptions("set", options, setNames);
     const written = this.#set(key, value, options);

@@ -8,8 +8,11 @@ const encoder = new TextEncoder();
 // By default, a decoder drops a leading byte order mark.
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
-/** The identity codec for `Uint8Array` values. It is the default. */
-export const bytes: Codec<Uint8Array> = { encode: (value) => value, decode: (value) => value };
+/** The default codec. Reads return bytes; writes also accept a string, stored as UTF-8. */
+export const bytes: Codec<Uint8Array> = {
+  encode: (value) => (typeof value === "string" ? text.encode(value) : value),
+  decode: (value) => value,
+};
 
 /** A codec for strings, stored as UTF-8. */
 export const text: Codec<string> = {

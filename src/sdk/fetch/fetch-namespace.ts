@@ -2,7 +2,7 @@
 
 import type { SetResult } from "../call/operation.js";
 import type { CallOptions } from "../call-options.js";
-import type { Codec } from "../codec.js";
+import type { Codec, TextFor } from "../codec.js";
 import type { InvalidateOptions } from "../invalidator.js";
 import type { Key } from "../item-fields.js";
 import type { Loader, LoadOptions } from "../load/load-options.js";
@@ -87,7 +87,10 @@ export class FetchNamespace<Value> {
     ).run();
   }
 
+  /** Without a codec, writes a string as UTF-8. */
+  set(key: Key, value: Value | TextFor<Value>, options?: SetOptions): Promise<SetResult>;
   /** Writes an item. Retries never apply the write twice. */
+  set(key: Key, value: Value, options?: SetOptions): Promise<SetResult>;
   async set(key: Key, value: Value, options: SetOptions = {}): Promise<SetResult> {
     const { tags = [], graceMs, ttlJitterPct, loadStamp } = options;
     const condition = conditionOf(options);
