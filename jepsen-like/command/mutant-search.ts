@@ -2,6 +2,7 @@
 // search, separated by commas, and the options of `npm run chaos`.
 
 import { killedBy, type Trial } from "../mutants/judge.js";
+import { directedSeeds, swarm } from "../mutants/mutant.js";
 import { runScenario } from "../scenarios/run-scenario.js";
 import { readOptions, seedsFrom } from "./options.js";
 import { simCommand } from "./sim-command.js";
@@ -10,17 +11,30 @@ const [names = "", ...args] = process.argv.slice(2);
 const options = readOptions(args);
 const survivedCode = 3;
 
+/** Directed scenarios are much shorter than the swarm, so their first seeds come first. */
+function* trials(): Generator<Trial> {
+  const { firstSeed, seeds } = options;
+  const scenarios = names.split(",");
+  const firstSeeds = [...seedsFrom(firstSeed, Math.min(seeds, directedSeeds))];
+  for (const scenario of scenarios) {
+    if (scenario !== swarm) yield* firstSeeds.map((seed) => ({ scenario, seed }));
+  }
+  for (const seed of seedsFrom(firstSeed, seeds)) {
+    for (const scenario of scenarios) {
+      if (scenario === swarm || !firstSeeds.includes(seed)) yield { scenario, seed };
+    }
+  }
+}
+
 /** Returns the first run that catches the mutant, or else the last one. */
 function search(): Trial & { readonly runs: number; readonly isCaught: boolean } {
   const deadline = performance.now() + (options.minutes ?? Number.POSITIVE_INFINITY) * 60_000;
   let last = { scenario: "", seed: 0, runs: 0, isCaught: false };
-  for (const seed of seedsFrom(options.firstSeed, options.seeds)) {
-    for (const scenario of names.split(",")) {
-      const { failure } = runScenario(scenario, seed);
-      const isCaught = failure !== undefined && killedBy(failure) !== undefined;
-      last = { scenario, seed, runs: last.runs + 1, isCaught };
-      if (isCaught || performance.now() >= deadline) return last;
-    }
+  for (const { scenario, seed } of trials()) {
+    const { failure } = runScenario(scenario, seed);
+    const isCaught = failure !== undefined && killedBy(failure) !== undefined;
+    last = { scenario, seed, runs: last.runs + 1, isCaught };
+    if (isCaught || performance.now() >= deadline) break;
   }
   return last;
 }

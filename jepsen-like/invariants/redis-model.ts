@@ -2,7 +2,7 @@
 // as plain arrays. The history of each group of keys must be linearizable against it.
 
 import { checkLinearizable, type Model, type Timed } from "./linearizability.js";
-import { demand } from "./violation.js";
+import { countCheck, demand } from "./violation.js";
 
 /** One command or script. Elements are numbers, each of which is written once in a run. */
 export type RedisAction =
@@ -95,6 +95,8 @@ const model: Model<State, RedisOperation> = {
 /** @throws {Violation} when no order of the transactions explains their replies */
 export function checkRedisHistory(group: string, history: readonly Timed<RedisOperation>[]): void {
   const verdict = checkLinearizable(model, history);
+  // The model runs each transaction as one operation, so a legal order also shows atomicity.
+  if (verdict.kind === "linearizable") countCheck("I29");
   demand(verdict.kind === "linearizable", "linearizability", () => {
     if (verdict.kind !== "illegal") return `the search was given up for the Redis keys ${group}`;
     const ordered = history.toSorted((a, b) => a.invokedAt - b.invokedAt);
