@@ -39,7 +39,8 @@ export class PolicyFile {
     this.#name = name;
     // The failsafe schema keeps scalars as written: a namespace called 007 does not become 7.
     const options = { schema: "failsafe", prettyErrors: false, lineCounter: this.#counter };
-    const document = parseDocument(text, options);
+    // The parser does not take a lone CR for a line end.
+    const document = parseDocument(text.replace(/\r\n?/g, "\n"), options);
     for (const { code, message, pos } of document.errors) {
       const hint = code === "BAD_ALIAS" ? '; write * in quotes, as "*"' : "";
       const problem = code === "MULTIPLE_DOCS" ? "expected a single document" : message + hint;
@@ -80,7 +81,10 @@ export class PolicyFile {
       if (sections.includes(name) || name.startsWith("x-")) continue;
       this.#fail(line, `unknown section "${name}"; expected ${sections.join(", ")}`);
     }
-    const [cluster, namespaces, users] = sections.map((name) => entries.get(name));
+    // A heading without a value may be all that is left of a section, so it must not prune.
+    const [cluster, namespaces, users] = sections.map((name) => {
+      return isNull(entries.get(name)?.node) ? undefined : entries.get(name);
+    });
     return {
       cluster: cluster && this.#settings("cluster", cluster),
       namespaces:

@@ -83,10 +83,9 @@ async function applyPolicy(context: Context, { options }: Call<ApplyFlags>): Pro
 }
 
 async function untilEffective({ client: { admin }, waitMs }: Context): Promise<void> {
-  for (const { name, configVersion, effectiveVersion } of await admin.namespaces()) {
-    if (effectiveVersion >= configVersion) continue;
-    await admin.waitEffective(name, configVersion, { timeoutMs: waitMs });
-  }
+  // Shards apply changes in log order, so the newest one covers all others.
+  const [newest] = (await admin.namespaces()).toSorted((a, b) => b.configVersion - a.configVersion);
+  if (newest) await admin.waitEffective(newest.name, newest.configVersion, { timeoutMs: waitMs });
 }
 
 async function preview(

@@ -37,6 +37,7 @@ it("previews the guide's example, applies it in one entry, and then finds no cha
   expect(diff).toMatchObject({ code: 1, err: "" });
   expect(diff.out).toContain("~ cluster\n    return_wait: 2m → 5m\n");
   expect(diff.out).toContain("+ namespace sessions\n    max_bytes: 32mb\n    eviction: none\n");
+  expect((await run("diff -f -", example.replaceAll("\n", "\r"))).out).toBe(diff.out);
   expect((await run("apply -f - --dry-run", example)).out).toContain(diff.out);
   const { index } = JSON.parse((await run("apply -f - --wait --json", example)).out);
   const events = (await secure.admin.admin.history()).filter((row) => row.index === index);
@@ -113,6 +114,7 @@ it("deletes only with --prune, and unevictable items only with --force", async (
   expect((await run("apply -f -", file)).out).toBe("no changes\n");
   expect((await run("apply --prune -f -", file)).err).toMatch(/sessions .*--force/);
   expect((await run("apply --prune --force -f -", "# nothing\n")).err).toContain("is empty");
+  expect((await run("apply --prune --force -f -", "namespaces:\n")).out).toBe("no changes\n");
   expect(await names()).toEqual(before);
   expect(await run("apply --prune --force -f -", file)).toMatchObject({ code: 0 });
   expect(await names()).toEqual(["default"]);
