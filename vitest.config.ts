@@ -32,7 +32,7 @@ const longFiles = {
     "test/redis/differential/*.test.ts",
     "test/simulation/live-smoke.test.ts",
     "test/compat/stores.test.ts",
-    "test/console/page.test.ts",
+    "test/console/{keys,page}.test.ts",
     "test/docs/examples.test.ts",
     "test/origin/{behind,check,follow,purge,restart,situations,tables}.test.ts",
     "test/adapters/{next-invalidation,query-cache}.test.ts",

@@ -1,5 +1,5 @@
 // The context passed to every `cachectl` command: global options, the cluster client, progress
-// display, Ctrl-C handling, and output as text or JSON.
+// display, Ctrl-C handling, and output as text, JSON or YAML.
 
 import {
   type AdminClient,
@@ -18,7 +18,7 @@ import {
 } from "./exit-code.js";
 import { type Colours, coloursFor } from "./output/colour.js";
 import { doubtOf } from "./output/health.js";
-import { jsonText } from "./output/json.js";
+import { type OutputFormat, structuredText } from "./output/json.js";
 import { ProgressBar, type ProgressOptions } from "./output/progress.js";
 import { profileOf } from "./profiles.js";
 import type { EndingSignal, Terminal } from "./terminal.js";
@@ -28,7 +28,7 @@ export type GlobalOptions = {
   readonly endpoints: readonly string[] | undefined;
   /** undefined = as the profile or the environment says. */
   readonly endpointsOnly: true | undefined;
-  readonly output: "table" | "json";
+  readonly output: OutputFormat;
   /** undefined = the verb's own default. */
   readonly timeout: GivenDuration | undefined;
   readonly namespace: string | undefined;
@@ -138,9 +138,9 @@ export class Context implements AsyncDisposable {
    */
   emit(value: unknown, text: () => string): ExitCode {
     const doubt = this.#asOf === undefined ? undefined : doubtOf(this.#asOf);
-    if (this.options.output === "json") {
+    if (this.options.output !== "table") {
       if (doubt !== undefined) this.note(`cachectl: ${doubt}`);
-      this.terminal.out(jsonText(value, this.terminal.outIsTerminal));
+      this.terminal.out(structuredText(value, this.options.output, this.terminal.outIsTerminal));
     } else {
       const shown = [...(doubt === undefined ? [] : [this.colours.red(doubt)]), text()].join(
         "\n\n",

@@ -12,7 +12,7 @@ export const keyFileHelp = "treat each <key> as a file containing the key; `-` r
 
 /**
  * The keys of a call: the words themselves, or with `--key-file` the content of the files that they
- * name, without the line's end.
+ * name, without trailing blanks and line ends.
  */
 export async function keysOf(
   { terminal }: Context,
@@ -24,6 +24,13 @@ export async function keysOf(
     throw new UsageError("only one key can be read from stdin (`-`)");
   }
   return Promise.all(
-    words.map(async (path) => (await fileText(terminal, path)).replace(/\r?\n$/, "")),
+    words.map(async (path) => withoutTrailingBlanks(await fileText(terminal, path))),
   );
+}
+
+/** Unlike `trimEnd`, this keeps U+00A0, which in a trace is the last byte of a letter like "à". */
+export function withoutTrailingBlanks(text: string): string {
+  let end = text.length;
+  while (end > 0 && " \t\r\n".includes(text.charAt(end - 1))) end--;
+  return text.slice(0, end);
 }

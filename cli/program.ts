@@ -33,14 +33,14 @@ import { addUser } from "./commands/user.js";
 import { Context, type GivenDuration, type GlobalOptions } from "./context.js";
 import { type ExitCode, exitCodes, exitOf, UsageError } from "./exit-code.js";
 import { coloursFor } from "./output/colour.js";
-import { jsonText } from "./output/json.js";
+import { type OutputFormat, outputFormats, structuredText } from "./output/json.js";
 import { malformedArgument, type Terminal } from "./terminal.js";
 import { choiceOption, durationOption, type RegisterVerb } from "./verb.js";
 
 type ParsedGlobals = {
   readonly endpoints?: readonly string[];
   readonly endpointsOnly?: true;
-  readonly output: "table" | "json";
+  readonly output: OutputFormat;
   readonly json?: boolean;
   readonly timeout?: GivenDuration;
   readonly namespace?: string;
@@ -93,7 +93,7 @@ export function makeProgram(terminal: Terminal, register: RegisterVerb): Command
     .version(versionOf(), "-V, --version", "print the version and exit")
     .option("--endpoints <host:port,…>", "seed nodes (default 127.0.0.1:7401–7403)", endpoints)
     .option("--endpoints-only", "connect only to --endpoints, never to advertised addresses")
-    .option("-o, --output <format>", "table or json", choiceOption(["table", "json"]), "table")
+    .option("-o, --output <format>", "table, json or yaml", choiceOption(outputFormats), "table")
     .option("--json", "shorthand for -o json")
     .option(
       "--timeout <duration>",
@@ -182,10 +182,12 @@ function report(error: unknown, args: readonly string[], terminal: Terminal): Ex
   const line = oneLine(redactedIn(failure.message, secret));
   const code = failure.code === "USAGE" ? "" : ` [${failure.code}]`;
   if (!helped) terminal.err(`cachectl: ${red(line)}${code}\n`);
-  if (wantsJson(args)) {
+  const format = outputFormats.find((one) => one !== "table" && asksFor(one, args));
+  if (format !== undefined) {
     const { outcome } = failure;
     const shown = { error: { code: failure.code, outcome, message: line } };
-    if (failure.code !== "OUTPUT") terminal.out(jsonText(shown, terminal.outIsTerminal));
+    if (failure.code !== "OUTPUT")
+      terminal.out(structuredText(shown, format, terminal.outIsTerminal));
   }
   return failure.exitCode;
 }
@@ -230,10 +232,10 @@ function oneLine(message: string): string {
     .trim();
 }
 
-/** Whether the command line asks for JSON, even if it could not be parsed. */
-function wantsJson(args: readonly string[]): boolean {
+/** Whether the command line asks for a format, even if it could not be parsed. */
+function asksFor(format: OutputFormat, args: readonly string[]): boolean {
   return args.some((arg, index) => {
-    if (/^(?:-ojson|--output=json|--json)$/.test(arg)) return true;
-    return arg === "json" && /^(?:-o|--output)$/.test(args[index - 1] ?? "");
+    if (["-o", "--output=", "--"].some((flag) => arg === flag + format)) return true;
+    return arg === format && /^(?:-o|--output)$/.test(args[index - 1] ?? "");
   });
 }

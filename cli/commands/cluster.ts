@@ -16,6 +16,7 @@ import { durationText, facts, sizeText } from "../output/table.js";
 import { OutputError } from "../terminal.js";
 import { argument, type RegisterVerb } from "../verb.js";
 import { regionTexts } from "./region.js";
+import { showSettingsPlan } from "./settings-plan.js";
 
 export function addCluster(program: Command, register: RegisterVerb): void {
   const cluster = program
@@ -45,7 +46,7 @@ function addSet(cluster: Command, register: RegisterVerb): void {
     .description("change cluster settings online, e.g. `set lease=2s copies=3`")
     .argument("<setting=value...>", "settings to change")
     .addHelpText("after", () => helpSection("Settings:", Object.entries(clusterSettingHelp)))
-    .option("--dry-run", "validate without applying");
+    .option("--dry-run", "show the changes without applying them");
   register<{ readonly dryRun?: boolean }>(set, async (context, call) => {
     const settings = assignmentsOf(call.args);
     const { dryRun } = call.options;
@@ -53,7 +54,8 @@ function addSet(cluster: Command, register: RegisterVerb): void {
       "changing settings",
       context.client.admin.setCluster(settings, { dryRun }),
     );
-    return show(context, await settingsOf(context));
+    const view = await settingsOf(context);
+    return dryRun ? showSettingsPlan(context, settings, clusterRecord(view)) : show(context, view);
   });
 }
 

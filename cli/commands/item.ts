@@ -7,7 +7,6 @@ import type { SetOptions } from "../../src/sdk/index.js";
 import type { Context, GivenDuration } from "../context.js";
 import { type ExitCode, exitCodes, UsageError } from "../exit-code.js";
 import { type KeyFileFlag, keyFileHelp, keysOf } from "../key-file.js";
-import { jsonBytes } from "../output/json.js";
 import { durationText } from "../output/table.js";
 import {
   argument,
@@ -18,6 +17,7 @@ import {
   integerOption,
   type RegisterVerb,
 } from "../verb.js";
+import { showItem } from "./item-value.js";
 
 const inNamespace = { namespace: true };
 const concerns = ["async", "coherent", "insync"] as const;
@@ -48,16 +48,7 @@ function addGet(program: Command, register: RegisterVerb): void {
         context.emit({ status: "MISS", key, value: null }, () => "");
         return exitCodes.notFound;
       }
-      const { version, ageMs, node, ttlMs } = lookup;
-      const shown = { status: "HIT", key, ...jsonBytes(lookup.value) };
-      if (context.options.output === "json") {
-        context.emit({ ...shown, version, ttlMs: ttlMs ?? null, ageMs, node }, () => "");
-      } else {
-        context.terminal.out(lookup.value);
-        // Files and other programs get exactly the stored bytes.
-        if (context.terminal.outIsTerminal) context.terminal.out("\n");
-      }
-      return exitCodes.ok;
+      return showItem(context, key, lookup);
     },
     inNamespace,
   );

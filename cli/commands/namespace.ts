@@ -10,14 +10,17 @@ import {
   settingRows,
 } from "../../src/model/namespace-config.js";
 import {
+  configTexts,
   configToApi,
   namespaceNameProblem,
   parseNamespaceAssignments,
 } from "../../src/model/namespace-schema.js";
+import { fieldChanges } from "../../src/model/policy.js";
 import { parseDuration } from "../../src/model/quantity.js";
 import { CacheError, type ChangeView, type NamespaceView } from "../../src/sdk/index.js";
 import type { Context } from "../context.js";
 import { type ExitCode, UsageError } from "../exit-code.js";
+import { dryRunText } from "../output/changes.js";
 import { helpSection } from "../output/help.js";
 import { durationText, facts, sizeText, table } from "../output/table.js";
 import { argument, type RegisterVerb } from "../verb.js";
@@ -71,7 +74,7 @@ function addCreate(namespace: Command, register: RegisterVerb): void {
     .addHelpText("after", settingsHelp)
     .option("--wait", "wait until every shard has applied the change")
     .option("--queue", `preset for job queues (add redis_db=N): ${queueSettings.join(" ")}`)
-    .option("--dry-run", "validate without applying");
+    .option("--dry-run", "show the changes without applying them");
   register<CreateOption>(create, async (context, call) => {
     const name = checkedName(argument(call, 0));
     const given = call.args.slice(1);
@@ -103,7 +106,7 @@ function addSet(namespace: Command, register: RegisterVerb): void {
     .argument("<field=value...>", "settings to change")
     .addHelpText("after", settingsHelp)
     .option("--wait", "wait until every shard has applied the change")
-    .option("--dry-run", "validate without applying");
+    .option("--dry-run", "show the changes without applying them");
   register<ChangeOption>(set, async (context, call) => {
     const name = checkedName(argument(call, 0));
     const assignments = call.args.slice(1);
@@ -116,7 +119,7 @@ function addSet(namespace: Command, register: RegisterVerb): void {
     const work = admin.setNamespace(name, fieldsOf(assignments), { dryRun });
     const change = await context.change(`changing ${name}`, work);
     await noteFewItems(context, config);
-    if (dryRun) return showPlan(context, name, config);
+    if (dryRun) return showPlan(context, name, config, before.config);
     return finish(context, { name, change, wait: call.options.wait ?? false });
   });
 }
@@ -231,10 +234,22 @@ function namespaceRecord(namespace: NamespaceView) {
   return { name, configVersion, generation, config: configToApi(config) };
 }
 
-function showPlan(context: Context, name: string, config: NamespaceConfig): ExitCode {
-  return context.emit({ dryRun: true, name, config: configToApi(config) }, () =>
-    [`dry run; ${name} would have these settings:`, configText(config)].join("\n"),
+/** @param before undefined = the namespace would be created */
+function showPlan(
+  context: Context,
+  name: string,
+  config: NamespaceConfig,
+  before?: NamespaceConfig,
+): ExitCode {
+  const differing = fieldChanges(
+    configTexts(before ?? defaultNamespaceConfig),
+    configTexts(config),
   );
+  const fields = before ? differing : differing.map((field) => ({ ...field, from: "" }));
+  const change = { kind: "namespace", name, action: before ? "update" : "create", fields } as const;
+  const changes = before && fields.length === 0 ? [] : [change];
+  const record = { dryRun: true, name, config: configToApi(config), changes };
+  return context.emit(record, () => dryRunText(context.colours, changes));
 }
 
 function show(context: Context, namespace: NamespaceView): ExitCode {

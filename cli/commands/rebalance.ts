@@ -62,7 +62,7 @@ export async function evenOut(
   return pursue(context, call, { begun, goal });
 }
 
-function showPlan(context: Context, plan: RebalanceView): ExitCode {
+export function showPlan(context: Context, plan: RebalanceView): ExitCode {
   const bytes = plan.moves.reduce((sum, move) => sum + move.bytes, 0);
   return context.emit({ ...plan, bytes }, () => {
     const balance = table(

@@ -7,6 +7,7 @@ import type { Context } from "../context.js";
 import { type ExitCode, UsageError } from "../exit-code.js";
 import { durationText, facts, sizeText, table } from "../output/table.js";
 import { argument, type RegisterVerb } from "../verb.js";
+import { showSettingsPlan } from "./settings-plan.js";
 
 export function addRegion(program: Command, register: RegisterVerb): void {
   const region = program
@@ -24,7 +25,7 @@ function addHome(region: Command, register: RegisterVerb): void {
     .description("move primaries and backups to a region; other regions get read replicas")
     .argument("<region>", "region name, or `none` to spread replicas over all regions")
     .option("--lost", "declare the current home permanently lost; promote the read replicas")
-    .option("--dry-run", "validate without applying");
+    .option("--dry-run", "show the changes without applying them");
   register<{ readonly lost?: boolean; readonly dryRun?: boolean }>(home, async (context, call) => {
     const { lost = false, dryRun } = call.options;
     const wanted = argument(call, 0);
@@ -52,7 +53,7 @@ function addSurvive(region: Command, register: RegisterVerb): void {
     .description("set the failure domain to survive; `region` keeps a backup in another region")
     .argument("<zone|region>")
     .option("--in <region>", "region of that backup (default: the one with most memory)")
-    .option("--dry-run", "validate without applying");
+    .option("--dry-run", "show the changes without applying them");
   register<{ readonly in?: string; readonly dryRun?: boolean }>(survive, async (context, call) => {
     const wanted = argument(call, 0);
     if (wanted !== "zone" && wanted !== "region") {
@@ -72,7 +73,9 @@ async function change(
 ): Promise<ExitCode> {
   const work = context.client.admin.setCluster(settings, { dryRun });
   await context.change("changing region settings", work);
-  return show(context, await regionsOf(context));
+  const view = await regionsOf(context);
+  if (dryRun) return showSettingsPlan(context, settings, { ...view, asOf: undefined });
+  return show(context, view);
 }
 
 function regionsOf(context: Context): Promise<RegionsView> {

@@ -12,6 +12,7 @@ import { facts, table } from "../output/table.js";
 import { argument, integerOption, type RegisterVerb, shardArgument } from "../verb.js";
 import { nodeNamed } from "./node-change.js";
 import { type BeginOptions, follow, pursue, unlessSo, withBeginOptions } from "./operation.js";
+import { showPlan } from "./rebalance.js";
 
 export function addShard(program: Command, register: RegisterVerb): void {
   const shard = program
@@ -41,30 +42,42 @@ function addMove(shard: Command, register: RegisterVerb): void {
       .description("move a shard's replica to another node while serving traffic")
       .argument("<id>", "shard ID")
       .requiredOption("--to <node>", "destination node")
-      .option("--from <node>", "source node (default: the primary)"),
+      .option("--from <node>", "source node (default: the primary)")
+      .option("--dry-run", "show the move without starting it"),
   );
-  register<{ to: string; from?: string } & BeginOptions>(move, async (context, call) => {
-    const id = shardArgument(argument(call, 0));
-    const { to, from, reason, requestId } = call.options;
-    const asked = { shard: id, to, from, reason };
-    const { admin } = context.client;
-    const work = admin.moveShard(asked, { requestId });
-    const goal = {
-      isPursuedBy: (one: OperationView) =>
-        one.kind === "move" && one.shard === id && one.to === to && (from ?? one.from) === one.from,
-      isReached: async () => {
-        const { primary, backups } = (await shardOf(admin, id)).record;
-        if (from === undefined) return primary?.node === to;
-        await nodeNamed(context, from);
-        const holders: unknown[] = [primary, ...backups].map((member) => member?.node);
-        return holders.includes(to) && !holders.includes(from);
-      },
-      value: { shard: id, moves: 0 },
-      text: `shard ${id} is already on ${to}`,
-    };
-    const begun = context.change(`starting to move shard ${id}`, work);
-    return pursue(context, call, { begun, goal });
-  });
+  register<{ to: string; from?: string; dryRun?: boolean } & BeginOptions>(
+    move,
+    async (context, call) => {
+      const id = shardArgument(argument(call, 0));
+      const { to, from, reason, requestId } = call.options;
+      const asked = { shard: id, to, from, reason };
+      const { admin } = context.client;
+      const goal = {
+        isPursuedBy: (one: OperationView) =>
+          one.kind === "move" &&
+          one.shard === id &&
+          one.to === to &&
+          (from ?? one.from) === one.from,
+        isReached: async () => {
+          const { primary, backups } = (await shardOf(admin, id)).record;
+          if (from === undefined) return primary?.node === to;
+          await nodeNamed(context, from);
+          const holders: unknown[] = [primary, ...backups].map((member) => member?.node);
+          return holders.includes(to) && !holders.includes(from);
+        },
+        value: { shard: id, moves: 0 },
+        text: `shard ${id} is already on ${to}`,
+      };
+      if (call.options.dryRun) {
+        const plan = await unlessSo(admin.planMove(asked), goal.isReached);
+        context.note("dry run; nothing was changed");
+        return plan ? showPlan(context, plan) : context.emit(goal.value, () => goal.text);
+      }
+      const work = admin.moveShard(asked, { requestId });
+      const begun = context.change(`starting to move shard ${id}`, work);
+      return pursue(context, call, { begun, goal });
+    },
+  );
 }
 
 function addSplit(shard: Command, register: RegisterVerb): void {

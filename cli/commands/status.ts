@@ -6,14 +6,19 @@ import { CacheError, type ClusterStatus } from "../../src/sdk/index.js";
 import type { Context } from "../context.js";
 import { type ExitCode, exitCodes } from "../exit-code.js";
 import { doubtOf, healthIn } from "../output/health.js";
-import { facts } from "../output/table.js";
+import { facts, timeText } from "../output/table.js";
 import type { RegisterVerb } from "../verb.js";
+import { emitNext, watch } from "../watch.js";
 import { upgradeText } from "./cluster.js";
 import { nodeRecord, nodeTable } from "./node.js";
 
 export function addStatus(program: Command, register: RegisterVerb): void {
-  const status = program.command("status").description("show cluster health, leader and nodes");
-  register(status, async (context) => {
+  const status = program
+    .command("status")
+    .description("show cluster health, leader and nodes")
+    .option("-w, --watch", "print the status again whenever it changes");
+  register<{ watch?: boolean }>(status, async (context, call) => {
+    if (call.options.watch) return watchStatus(context);
     const report = await context.during("fetching status", context.client.admin.status());
     return context.emit(statusRecord(report), () => statusText(context, report));
   });
@@ -21,6 +26,19 @@ export function addStatus(program: Command, register: RegisterVerb): void {
     .command("health")
     .description("check health; exit code 1 if shards, replicas, nodes or voters are missing");
   register(health, showHealth);
+}
+
+function watchStatus(context: Context): Promise<ExitCode> {
+  let previous = "";
+  const poll = (signal: AbortSignal) => context.client.admin.status({ signal });
+  return watch(context, poll, (status) => {
+    const record = statusRecord(status);
+    // Without a leader, `asOf` differs in every response.
+    const current = JSON.stringify({ ...record, asOf: status.asOf?.confirmed });
+    if (current === previous) return;
+    previous = current;
+    emitNext(context, record, () => `${timeText(Date.now())}\n${statusText(context, status)}\n`);
+  });
 }
 
 async function showHealth(context: Context): Promise<ExitCode> {

@@ -2,6 +2,7 @@
 // readers receive the keys in file order.
 
 import { UsageError } from "../exit-code.js";
+import { withoutTrailingBlanks } from "../key-file.js";
 import { TraceText } from "./trace-text.js";
 
 /** The longest line in bytes. A file without line ends is not a trace. */
@@ -43,8 +44,8 @@ export class TraceReader implements AsyncDisposable {
    */
   next(): string | undefined | Promise<string | undefined> {
     while (this.#at < this.#lines.length) {
-      const line = this.#lines[this.#at++];
-      if (line !== undefined && line !== "") return line;
+      const line = withoutTrailingBlanks(this.#lines[this.#at++] ?? "");
+      if (line !== "") return line;
     }
     if (this.#ended) return undefined;
     this.#refill ??= this.#read().finally(() => {

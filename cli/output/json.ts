@@ -1,8 +1,18 @@
-// JSON output of `cachectl`: exactly one value, indented on a terminal and on one line otherwise.
+// Machine-readable output of `cachectl`: JSON, indented on a terminal and on one line otherwise, or
+// the same value as YAML.
 
-/** One JSON value with a line end. */
-export function jsonText(value: unknown, indented: boolean): string {
-  return `${indented ? JSON.stringify(value, undefined, 2) : JSON.stringify(value)}\n`;
+import { createRequire } from "node:module";
+
+export const outputFormats = ["table", "json", "yaml"] as const;
+export type OutputFormat = (typeof outputFormats)[number];
+
+/** One value with a line end. */
+export function structuredText(value: unknown, format: OutputFormat, indented: boolean): string {
+  const json = JSON.stringify(value, undefined, indented ? 2 : 0);
+  if (format !== "yaml") return `${json}\n`;
+  // Loaded on demand, to keep start-up fast.
+  const yaml = createRequire(import.meta.url)("yaml") as typeof import("yaml");
+  return yaml.stringify(JSON.parse(json), { compat: "yaml-1.1", lineWidth: 0 });
 }
 
 /** Bytes in JSON: as text if they are UTF-8, otherwise as base64. */

@@ -5,10 +5,14 @@ import { jsonBytes } from "./json.js";
 /** Longer keys are cut. */
 const keyCharactersMax = 60;
 
-/** The key on one line. Control characters are escaped, since they could command the terminal. */
 export function keyText(key: Uint8Array): string {
-  const { value, encoding } = jsonBytes(key);
+  const text = escapedText(key);
+  return text.length > keyCharactersMax ? `${text.slice(0, keyCharactersMax)}…` : text;
+}
+
+/** Bytes on one line. Control characters are escaped, since they could command the terminal. */
+export function escapedText(bytes: Uint8Array): string {
+  const { value, encoding } = jsonBytes(bytes);
   const text = encoding === "utf8" ? JSON.stringify(value).slice(1, -1) : `base64:${value}`;
-  const safe = text.replace(/[\u007f-\u009f\u2028-\u202e\u2066-\u2069]/g, "\ufffd");
-  return safe.length > keyCharactersMax ? `${safe.slice(0, keyCharactersMax)}…` : safe;
+  return text.replace(/[\u007f-\u009f\u2028-\u202e\u2066-\u2069]/g, "\ufffd");
 }

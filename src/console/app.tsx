@@ -5,10 +5,12 @@ import { render } from "preact";
 import { useEffect, useReducer, useState } from "preact/hooks";
 import type { NamespaceView, Views } from "../api/console/view.js";
 import { ActivityPage } from "./activity-page.js";
+import { ClientsPage } from "./clients-page.js";
 import { ClusterPage } from "./cluster-page.js";
 import { Confirm, PolicyForm, type Question } from "./confirm.js";
 import { Banner, Health, Scope, SignIn } from "./health.js";
 import { HotKeysPage } from "./hot-keys-page.js";
+import { KeysPage } from "./keys-page.js";
 import { Link, type LinkState } from "./link.js";
 import { MemoryPage } from "./memory-page.js";
 import { TrafficLog } from "./traffic-log.js";
@@ -17,7 +19,9 @@ import { TrafficPage } from "./traffic-page.js";
 const pages = {
   cluster: "Cluster",
   traffic: "Traffic",
+  keys: "Keys",
   memory: "Memory",
+  clients: "Clients",
   activity: "Activity",
   "hot-keys": "Hot keys",
 } as const;
@@ -47,7 +51,7 @@ const link = new Link({
   },
 });
 
-const askMemory = link.memory.bind(link);
+const { query } = link;
 
 function pageNow(): Page {
   const name = location.hash.slice(1);
@@ -141,10 +145,13 @@ function Content({
         <ClusterPage
           {...{ nodes: cluster.nodes, shards, operations, events, mayOperate, ask }}
           traffic={traffic.of("")}
+          capacity={namespaces.reduce((sum, { maxBytes }) => sum + maxBytes, 0)}
         />
       )}
       {page === "traffic" && <TrafficPage {...{ namespaces, traffic, onPolicy }} />}
-      {page === "memory" && <MemoryPage {...{ askMemory, ask, mayOperate }} />}
+      {page === "memory" && <MemoryPage {...{ query, ask, mayOperate }} />}
+      {page === "keys" && <KeysPage {...{ namespaces, shards, query, ask }} />}
+      {page === "clients" && <ClientsPage query={query} />}
       {page === "activity" && <ActivityPage {...{ operations, events, losses }} />}
       {page === "hot-keys" && <HotKeysPage hotKeys={hotKeys} />}
     </>

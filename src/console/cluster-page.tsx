@@ -15,6 +15,8 @@ type ClusterPageProps = {
   readonly nodes: readonly NodeView[];
   readonly shards: readonly ShardView[];
   readonly traffic: Series;
+  /** The sum of `max_bytes`. Like the used bytes in `traffic`, it does not count replication. */
+  readonly capacity: number;
   readonly operations: readonly OperationView[];
   readonly events: readonly EventView[] | null;
   readonly mayOperate: boolean;
@@ -48,7 +50,7 @@ export function ClusterPage(props: ClusterPageProps) {
   const isLarge = nodes.length > 12;
   return (
     <>
-      <Totals nodes={nodes} traffic={traffic} />
+      <Totals capacity={props.capacity} traffic={traffic} />
       <div class="halves">
         <div class="column">
           <section class="card" aria-labelledby="shards">
@@ -83,9 +85,8 @@ export function ClusterPage(props: ClusterPageProps) {
   );
 }
 
-function Totals({ nodes, traffic }: Pick<ClusterPageProps, "nodes" | "traffic">) {
+function Totals({ capacity, traffic }: Pick<ClusterPageProps, "capacity" | "traffic">) {
   const { rate, p50, p99, hitRatio, bytes, stepMs } = traffic;
-  const room = nodes.reduce((sum, { memoryBytes }) => sum + memoryBytes, 0);
   return (
     <section class="card charts" aria-label="All requests">
       <Chart
@@ -103,7 +104,7 @@ function Totals({ nodes, traffic }: Pick<ClusterPageProps, "nodes" | "traffic">)
       />
       <Chart title="Hit ratio" values={hitRatio} max={1 / 1.08} text={shareText} {...{ stepMs }} />
       <Chart
-        title={`Memory used (of ${bytesText(room)})`}
+        title={`Memory used, of ${bytesText(capacity)}`}
         values={bytes}
         text={(one) => bytesText(one ?? 0)}
         {...{ stepMs }}

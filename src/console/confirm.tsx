@@ -14,6 +14,8 @@ export type Question = {
   readonly text: string;
   readonly verb: string;
   readonly wish: Wish;
+  /** Called after the action has succeeded. */
+  readonly onDone?: () => void;
 };
 
 export type Act = (action: Action) => Promise<Done>;
@@ -84,7 +86,7 @@ function useAct(act: Act) {
 }
 
 export function Confirm({
-  question: { title, text, verb, wish },
+  question: { title, text, verb, wish, onDone },
   act,
   onClose,
 }: {
@@ -94,7 +96,9 @@ export function Confirm({
 }) {
   const { isBusy, error, run } = useAct(act);
   const go = async (): Promise<void> => {
-    if (await run(wish)) onClose();
+    if (!(await run(wish))) return;
+    onClose();
+    onDone?.();
   };
   return (
     <Dialog title={title} onClose={onClose}>

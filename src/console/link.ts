@@ -1,13 +1,20 @@
 // The browser's connection to the cluster: one event stream from one node, with failover to another
-// node when heartbeats stop. Also sends actions and memory queries.
+// node when heartbeats stop. Also sends actions and queries.
 
-import type { Action, Done, MemoryView, Views } from "../api/console/view.js";
+import type { Action, Done, Views } from "../api/console/view.js";
 
 export type LinkState =
   | { readonly kind: "seeking"; readonly lost: string }
   | { readonly kind: "live"; readonly lost: string }
   | { readonly kind: "sign-in"; readonly why: string }
   | { readonly kind: "refused"; readonly why: string };
+
+/** Fetches a view from the current node. A string is an error message. */
+export type Query = <View>(
+  path: string,
+  params: Record<string, string>,
+  body?: object,
+) => Promise<View | string>;
 
 type Listener = {
   readonly onView: <Name extends keyof Views>(name: Name, view: Views[Name]) => void;
@@ -81,7 +88,7 @@ export class Link {
   async act(action: Action): Promise<Done> {
     for (let attempt = 0; ; attempt++) {
       try {
-        const response = await fetch(`${this.#base}/console/action`, {
+        const response = await fetch(this.#url("action"), {
           method: "POST",
           headers: { ...this.#credentials(), "content-type": "application/json" },
           body: JSON.stringify(action),
@@ -99,20 +106,28 @@ export class Link {
     }
   }
 
-  /** Asks the present node what fills the memory. A string says why there is no answer. */
-  async memory(namespace: string, prefix: string): Promise<MemoryView | string> {
+  readonly query: Query = async <View>(
+    path: string,
+    params: Record<string, string>,
+    body?: object,
+  ) => {
     try {
-      const query = new URLSearchParams({ namespace, prefix });
-      const response = await fetch(`${this.#base}/console/memory?${query}`, {
-        headers: this.#credentials(),
+      const response = await fetch(this.#url(`${path}?${new URLSearchParams(params)}`), {
+        ...(body && { method: "POST", body: JSON.stringify(body) }),
+        headers: { ...this.#credentials(), ...(body && { "content-type": "application/json" }) },
         credentials: "omit",
         signal: AbortSignal.timeout(15_000),
       });
-      const answer = (await response.json()) as MemoryView & Done;
-      return answer.error?.message ?? answer;
+      const view = (await response.json()) as View & Done;
+      return view.error?.message ?? view;
     } catch {
-      return "The node did not respond. Retrying shortly.";
+      return "The node did not respond.";
     }
+  };
+
+  /** Relative to the page for its own node, which may be under a reverse proxy's sub-path. */
+  #url(path: string): string {
+    return `${this.#base || "."}/console/${path}`;
   }
 
   #credentials(): Record<string, string> {
@@ -128,7 +143,7 @@ export class Link {
       if (performance.now() - heardAt > silenceMs) abort.abort();
     }, 100);
     try {
-      const response = await fetch(`${this.#base}/console/stream`, {
+      const response = await fetch(this.#url("stream"), {
         headers: this.#credentials(),
         credentials: "omit",
         cache: "no-store",

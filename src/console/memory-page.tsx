@@ -1,35 +1,34 @@
 // The console's Memory page: what each namespace stores, and its estimated hit ratio at other
 // sizes. Nodes sample their items only while this page is open.
 
-import { useEffect, useState } from "preact/hooks";
+import { useCallback, useState } from "preact/hooks";
 import type { GroupView, MemoryView, NamespaceMemoryView } from "../api/console/view.js";
 import type { Question } from "./confirm.js";
 import { bytesText, countText, durationText, plural, shareText } from "./format.js";
-
-/** Asks for the report. A namespace has a larger sample if it is named; a string is a refusal. */
-export type AskMemory = (namespace: string, prefix: string) => Promise<MemoryView | string>;
+import type { Query } from "./link.js";
+import { usePolled } from "./polled.js";
 
 const refreshMs = 15_000;
 /** More rows than anybody reads; the others are found by name. */
 const namespacesMax = 12;
 
 export function MemoryPage({
-  askMemory,
+  query,
   ask,
   mayOperate,
 }: {
-  readonly askMemory: AskMemory;
+  readonly query: Query;
   readonly ask: (question: Question) => void;
   readonly mayOperate: boolean;
 }) {
   const [chosen, setChosen] = useState<string>();
   const [prefix, setPrefix] = useState("");
   const [wanted, setWanted] = useState("");
-  const all = useReport(askMemory, "", "");
+  const all = useReport(query, "", "");
   const listed = typeof all === "object" ? all.namespaces : [];
   const shown = listed.find(({ name }) => name === chosen) ?? listed[0];
   const needsOwn = shown !== undefined && (prefix !== "" || (!shown.contents && shown.items > 0));
-  const own = useReport(askMemory, needsOwn ? shown.name : undefined, prefix);
+  const own = useReport(query, needsOwn ? shown.name : undefined, prefix);
   if (typeof all !== "object") return <Waiting why={all} />;
   const matching = listed.filter(({ name }) => name.includes(wanted));
   const detail = !needsOwn ? shown : typeof own === "object" ? own.namespaces[0] : undefined;
@@ -87,29 +86,16 @@ export function MemoryPage({
 
 /** The latest answer to a question, asked again and again; undefined until there is one. */
 function useReport(
-  askMemory: AskMemory,
+  query: Query,
   namespace: string | undefined,
   prefix: string,
 ): MemoryView | string | undefined {
-  const [answer, setAnswer] = useState<MemoryView | string>();
-  useEffect(() => {
-    setAnswer(undefined);
-    if (namespace === undefined) return;
-    let isWanted = true;
-    let timer: ReturnType<typeof setTimeout> | undefined;
-    const look = async (): Promise<void> => {
-      const report = await askMemory(namespace, prefix);
-      if (!isWanted) return;
-      setAnswer(report);
-      timer = setTimeout(look, refreshMs);
-    };
-    void look();
-    return () => {
-      isWanted = false;
-      clearTimeout(timer);
-    };
-  }, [askMemory, namespace, prefix]);
-  return answer;
+  const load = useCallback(
+    async () =>
+      namespace === undefined ? undefined : query<MemoryView>("memory", { namespace, prefix }),
+    [query, namespace, prefix],
+  );
+  return usePolled(load, refreshMs);
 }
 
 function Waiting({ why }: { readonly why: MemoryView | string | undefined }) {

@@ -63,6 +63,7 @@ const methods = [
   "door-rows-4",
   "data-4",
   "ordered",
+  "redis-activity",
 ] as const;
 export type CallMethod = (typeof methods)[number];
 

@@ -8363,6 +8363,225 @@ export namespace cache {
         }
 
         /**
+         * Properties of a DescribeItemRequest.
+         * @deprecated Use cache.v1.DescribeItemRequest.$Properties instead.
+         */
+        interface IDescribeItemRequest extends cache.v1.DescribeItemRequest.$Properties {
+        }
+
+        /** Represents a DescribeItemRequest. */
+        class DescribeItemRequest {
+
+            /**
+             * Constructs a new DescribeItemRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.DescribeItemRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** DescribeItemRequest namespace. */
+            namespace: string;
+
+            /** DescribeItemRequest key. */
+            key: Uint8Array;
+
+            /**
+             * Creates a new DescribeItemRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns DescribeItemRequest instance
+             */
+            static create(properties: cache.v1.DescribeItemRequest.$Shape): cache.v1.DescribeItemRequest & cache.v1.DescribeItemRequest.$Shape;
+            static create(properties?: cache.v1.DescribeItemRequest.$Properties): cache.v1.DescribeItemRequest;
+
+            /**
+             * Encodes the specified DescribeItemRequest message. Does not implicitly {@link cache.v1.DescribeItemRequest.verify|verify} messages.
+             * @param message DescribeItemRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.DescribeItemRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a DescribeItemRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.DescribeItemRequest & cache.v1.DescribeItemRequest.$Shape} DescribeItemRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.DescribeItemRequest & cache.v1.DescribeItemRequest.$Shape;
+        }
+
+        namespace DescribeItemRequest {
+
+            /** Properties of a DescribeItemRequest. */
+            interface $Properties {
+
+                /** DescribeItemRequest namespace */
+                namespace?: (string|null)|undefined;
+
+                /** DescribeItemRequest key */
+                key?: (Uint8Array|null)|undefined;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a DescribeItemRequest. */
+            type $Shape = cache.v1.DescribeItemRequest.$Properties;
+        }
+
+        /**
+         * Properties of an ItemDescription.
+         * @deprecated Use cache.v1.ItemDescription.$Properties instead.
+         */
+        interface IItemDescription extends cache.v1.ItemDescription.$Properties {
+        }
+
+        /** Represents an ItemDescription. */
+        class ItemDescription {
+
+            /**
+             * Constructs a new ItemDescription.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.ItemDescription.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** string, hash, set, list, zset or stream. */
+            type: string;
+
+            /** ItemDescription tags. */
+            tags: string[];
+
+            /** The bytes of a string, or the elements of a collection. */
+            length: number;
+
+            /** At most 1,000. */
+            elements: cache.v1.ItemDescription.Element[];
+
+            /**
+             * Creates a new ItemDescription instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns ItemDescription instance
+             */
+            static create(properties: cache.v1.ItemDescription.$Shape): cache.v1.ItemDescription & cache.v1.ItemDescription.$Shape;
+            static create(properties?: cache.v1.ItemDescription.$Properties): cache.v1.ItemDescription;
+
+            /**
+             * Encodes the specified ItemDescription message. Does not implicitly {@link cache.v1.ItemDescription.verify|verify} messages.
+             * @param message ItemDescription message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.ItemDescription.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an ItemDescription message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.ItemDescription & cache.v1.ItemDescription.$Shape} ItemDescription
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.ItemDescription & cache.v1.ItemDescription.$Shape;
+        }
+
+        namespace ItemDescription {
+
+            /** Properties of an ItemDescription. */
+            interface $Properties {
+
+                /** string, hash, set, list, zset or stream. */
+                type?: (string|null)|undefined;
+
+                /** ItemDescription tags */
+                tags?: (string[]|null)|undefined;
+
+                /** The bytes of a string, or the elements of a collection. */
+                length?: (number|null)|undefined;
+
+                /** At most 1,000. */
+                elements?: (cache.v1.ItemDescription.Element.$Properties[]|null)|undefined;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of an ItemDescription. */
+            type $Shape = cache.v1.ItemDescription.$Properties;
+
+            /**
+             * Properties of an Element.
+             * @deprecated Use cache.v1.ItemDescription.Element.$Properties instead.
+             */
+            interface IElement extends cache.v1.ItemDescription.Element.$Properties {
+            }
+
+            /** A hash field and value, a member, a member and score, or a stream id with fields and values. */
+            class Element {
+
+                /**
+                 * Constructs a new Element.
+                 * @param [properties] Properties to set
+                 */
+                constructor(properties?: cache.v1.ItemDescription.Element.$Properties);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+
+                /** Element parts. */
+                parts: Uint8Array[];
+
+                /**
+                 * Creates a new Element instance using the specified properties.
+                 * @param [properties] Properties to set
+                 * @returns Element instance
+                 */
+                static create(properties: cache.v1.ItemDescription.Element.$Shape): cache.v1.ItemDescription.Element & cache.v1.ItemDescription.Element.$Shape;
+                static create(properties?: cache.v1.ItemDescription.Element.$Properties): cache.v1.ItemDescription.Element;
+
+                /**
+                 * Encodes the specified Element message. Does not implicitly {@link cache.v1.ItemDescription.Element.verify|verify} messages.
+                 * @param message Element message or plain object to encode
+                 * @param [writer] Writer to encode to
+                 * @returns Writer
+                 */
+                static encode(message: cache.v1.ItemDescription.Element.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+                /**
+                 * Decodes an Element message from the specified reader or buffer.
+                 * @param reader Reader or buffer to decode from
+                 * @param [length] Message length if known beforehand
+                 * @returns {cache.v1.ItemDescription.Element & cache.v1.ItemDescription.Element.$Shape} Element
+                 * @throws {Error} If the payload is not a reader or valid buffer
+                 * @throws {$protobuf.util.ProtocolError} If required fields are missing
+                 */
+                static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.ItemDescription.Element & cache.v1.ItemDescription.Element.$Shape;
+            }
+
+            namespace Element {
+
+                /** Properties of an Element. */
+                interface $Properties {
+
+                    /** Element parts */
+                    parts?: (Uint8Array[]|null)|undefined;
+
+                    /** Unknown fields preserved while decoding when enabled */
+                    $unknowns?: Uint8Array[];
+                }
+
+                /** Shape of an Element. */
+                type $Shape = cache.v1.ItemDescription.Element.$Properties;
+            }
+        }
+
+        /**
          * The consistency of a read. Unset: the namespace's `read_mode`, except on a Session stream or with
          * a lease mode, where it is LINEARIZABLE.
          */
@@ -12004,10 +12223,7 @@ export namespace cache {
             /** InvalidateRequest namespace. */
             namespace: string;
 
-            /**
-             * The keys or tags to invalidate, at most 1024. If both lists are empty, the WHOLE NAMESPACE is
-             * invalidated, so check computed lists before sending them.
-             */
+            /** The keys or tags to invalidate, at most 1024. */
             keys: Uint8Array[];
 
             /** InvalidateRequest tags. */
@@ -12021,6 +12237,9 @@ export namespace cache {
 
             /** For REGION: the caller's region. If it has no nodes, the receiving node's region is used. */
             region: string;
+
+            /** Always set this. Nodes older than 0.4.0 ignore it, so upgrade them before sending empty lists. */
+            scope: cache.v1.InvalidateRequest.Scope;
 
             /**
              * Creates a new InvalidateRequest instance using the specified properties.
@@ -12057,10 +12276,7 @@ export namespace cache {
                 /** InvalidateRequest namespace */
                 namespace?: (string|null)|undefined;
 
-                /**
-                 * The keys or tags to invalidate, at most 1024. If both lists are empty, the WHOLE NAMESPACE is
-                 * invalidated, so check computed lists before sending them.
-                 */
+                /** The keys or tags to invalidate, at most 1024. */
                 keys?: (Uint8Array[]|null)|undefined;
 
                 /** InvalidateRequest tags */
@@ -12074,6 +12290,9 @@ export namespace cache {
 
                 /** For REGION: the caller's region. If it has no nodes, the receiving node's region is used. */
                 region?: (string|null)|undefined;
+
+                /** Always set this. Nodes older than 0.4.0 ignore it, so upgrade them before sending empty lists. */
+                scope?: (cache.v1.InvalidateRequest.Scope|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -12109,6 +12328,22 @@ export namespace cache {
 
                 /** Every replica and every connected near cache. */
                 ALL = 4
+            }
+
+            /** What to invalidate. A list that does not belong to the scope must be empty. */
+            enum Scope {
+
+                /** Inferred from the lists. If both are empty, the WHOLE NAMESPACE is invalidated. */
+                SCOPE_UNSPECIFIED = 0,
+
+                /** The listed keys. An empty list removes nothing. */
+                KEYS = 1,
+
+                /** The items with any of the listed tags. An empty list removes nothing. */
+                TAGS = 2,
+
+                /** All items of the namespace. */
+                NAMESPACE = 3
             }
         }
 

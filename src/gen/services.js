@@ -137,6 +137,15 @@ export const adminServiceDefinition = {
     responseSerialize: (message) => cache.v1.GetNamespaceStatsResponse.encode(message).finish(),
     responseDeserialize: (bytes) => cache.v1.GetNamespaceStatsResponse.decode(bytes),
   },
+  describeItem: {
+    path: "/cache.v1.AdminService/DescribeItem",
+    requestStream: false,
+    responseStream: false,
+    requestSerialize: (message) => cache.v1.DescribeItemRequest.encode(message).finish(),
+    requestDeserialize: (bytes) => cache.v1.DescribeItemRequest.decode(bytes),
+    responseSerialize: (message) => cache.v1.ItemDescription.encode(message).finish(),
+    responseDeserialize: (bytes) => cache.v1.ItemDescription.decode(bytes),
+  },
   listHotKeys: {
     path: "/cache.v1.AdminService/ListHotKeys",
     requestStream: false,

@@ -3,7 +3,8 @@
 
 import type { Duration } from "../base/time.js";
 import { limits } from "./limits.js";
-import { parseDuration, parseSwitch } from "./quantity.js";
+import { formatDuration, parseDuration, parseSwitch } from "./quantity.js";
+import type { Settings } from "./settings.js";
 
 /** Changes of settings; undefined = unchanged. */
 export type SettingsChange = {
@@ -161,4 +162,35 @@ export function isLease(leaseMs: Duration): boolean {
 /** Whether shards may have this many copies. */
 export function isCopies(copies: number): boolean {
   return Number.isSafeInteger(copies) && copies >= 1 && copies <= limits.nodesMax;
+}
+
+type RegionValues = Pick<Settings, "followers" | "regionPatienceMs"> &
+  Readonly<Record<"survive" | "onHomeLost", string> & Record<"home" | "nextRegion", string | null>>;
+type ClusterValues = RegionValues &
+  Pick<Settings, "leaseMs" | "copies" | "returnWaitMs" | (keyof Settings & `auto${string}`)>;
+
+/** The settings as on the command line, except `lost_region`. */
+export function clusterSettingTexts(settings: ClusterValues): Record<string, string> {
+  const onOrOff = (isOn: boolean): string => (isOn ? "on" : "off");
+  return {
+    lease: formatDuration(settings.leaseMs),
+    copies: String(settings.copies),
+    auto_upgrade: onOrOff(settings.autoUpgrade),
+    auto_voters: onOrOff(settings.autoVoters !== false),
+    auto_balance: onOrOff(settings.autoBalance),
+    auto_split: onOrOff(settings.autoSplit),
+    return_wait: formatDuration(settings.returnWaitMs),
+    ...regionSettingTexts(settings),
+  };
+}
+
+export function regionSettingTexts(settings: RegionValues): Record<string, string> {
+  return {
+    home: settings.home || "none",
+    survive: settings.survive,
+    followers: String(settings.followers),
+    region_patience: formatDuration(settings.regionPatienceMs),
+    on_home_lost: settings.onHomeLost,
+    next_region: settings.nextRegion || "none",
+  };
 }

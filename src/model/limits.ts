@@ -219,7 +219,7 @@ export const limits = {
   /** Pages of the console that one node serves at the same time. */
   consolePagesMax: 32,
   /** Bytes of an action that a page of the console sends. */
-  consoleActionBytesMax: 16 * kib,
+  consoleActionBytesMax: 128 * kib,
   /** A node's own proposals that wait for the leader's answer. Its shards repeat any others. */
   offersMax: 256,
 } as const;

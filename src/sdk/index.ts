@@ -22,6 +22,7 @@ export type {
   ChangeView,
   ClusterStatus,
   HistoryView,
+  ItemView,
   LossView,
   NamespaceView,
   NodeView,

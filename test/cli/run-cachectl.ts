@@ -13,6 +13,8 @@ export type TerminalOptions = {
   readonly input?: string;
   /** Somebody ends the command by this signal as soon as the promise is resolved. */
   readonly interruption?: Promise<EndingSignal>;
+  /** Receives stdout while the command runs. */
+  readonly onOutput?: (text: string) => void;
   readonly commandLine?: Buffer;
   /** What somebody at the terminal answers to any question; undefined = nobody sits there. */
   readonly agrees?: boolean;
@@ -27,7 +29,10 @@ export async function cachectl(
   const out: Buffer[] = [];
   let err = "";
   const terminal: Terminal = {
-    out: (text) => void out.push(Buffer.from(text as string)),
+    out: (text) => {
+      out.push(Buffer.from(text as string));
+      options.onOutput?.(String(text));
+    },
     err: (text) => {
       err += text;
     },

@@ -19,7 +19,7 @@ describe("a faulty command line", () => {
     ],
     ["status --endpoints localhost", /"localhost" is not host:port\.\n$/],
     ["status --endpoints a:1,b:99999", /"b:99999" is not host:port\.\n$/],
-    ["status -o yaml", /'yaml' is invalid\. Expected one of table, json\.\n$/],
+    ["status -o xml", /'xml' is invalid\. Expected one of table, json, yaml\.\n$/],
     ["status --timeout soon", /Expected a positive duration/],
     ["status --timeout 0", /Expected a positive duration/],
     ["status --namespace x", /^cachectl: --namespace has no effect on `cachectl status`\n$/],

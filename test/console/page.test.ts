@@ -59,7 +59,15 @@ describe.skipIf(noBrowser !== undefined)("the console's page", () => {
   it("shows a hundred nodes on every page, also on a phone, and can be used with keys", async () => {
     const { url } = await serve(new SimulatedSource(100, 256));
     const { page, faults } = await open(url, 360);
-    for (const name of ["Cluster", "Traffic", "Memory", "Activity", "Hot keys"]) {
+    for (const name of [
+      "Cluster",
+      "Traffic",
+      "Keys",
+      "Memory",
+      "Clients",
+      "Activity",
+      "Hot keys",
+    ]) {
       await page.getByRole("link", { name, exact: true }).focus();
       await page.keyboard.press("Enter");
       await page.locator(`nav [aria-current=page]:text("${name}")`).waitFor();

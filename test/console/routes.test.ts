@@ -140,7 +140,7 @@ it("says what is wrong with an action", async () => {
       version: 1,
       requestId,
     }),
-    "the action exceeds": "x".repeat(20_000),
+    "the action exceeds": "x".repeat(140_000),
   };
   for (const [message, body] of Object.entries(wrong)) {
     const { status, text } = await ask("POST", "/console/action", own(), { body });

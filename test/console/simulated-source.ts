@@ -28,6 +28,13 @@ const busy: Readonly<Record<string, number>> = {
 };
 
 export class SimulatedSource implements ConsoleSource {
+  /** It has no items or clients; keys.test.ts uses real nodes. */
+  readonly keys = {
+    search: () => Promise.resolve({ keys: [], cursor: 0 }),
+    item: () => Promise.reject(new Error("no items")),
+  };
+  readonly clients = () =>
+    Promise.resolve({ clientCount: 0, clients: [], slow: [], silentNodes: [] });
   readonly self = "n1";
   readonly release = "0.1.0";
   readonly asked: Action[] = [];
@@ -208,7 +215,15 @@ export class SimulatedSource implements ConsoleSource {
 
 function namespaceView(name: string): NamespaceView {
   const config = { eviction: "adaptive", max_bytes: "512mb", write_concern: "async" };
-  return { name, version: 5, maxBytes: gib / 2, config, mayChange: true };
+  return {
+    name,
+    version: 5,
+    maxBytes: gib / 2,
+    config,
+    mayChange: true,
+    mayRead: true,
+    mayWrite: true,
+  };
 }
 
 function hotKey(namespace: string, key: string, weight: number) {

@@ -1,12 +1,12 @@
 // The sentences of the console.
 import { expect, it } from "vitest";
 import { eventText, rangesOf } from "../../src/api/console/event-text.js";
-import { lossViews, problemText, settingText } from "../../src/api/console/views.js";
+import { lossViews, problemText } from "../../src/api/console/views.js";
 import { shardText } from "../../src/console/shard-text.js";
 import { latest, latestAt, TrafficLog, whenText } from "../../src/console/traffic-log.js";
 import { initialControlState } from "../../src/control/state/control-state.js";
-import { defaultNamespaceConfig, settingRows } from "../../src/model/namespace-config.js";
-import { parseNamespaceAssignments } from "../../src/model/namespace-schema.js";
+import { defaultNamespaceConfig } from "../../src/model/namespace-config.js";
+import { configTexts, parseNamespaceAssignments } from "../../src/model/namespace-schema.js";
 
 const row = { index: 1, time: 0, shards: [], from: "", to: "", reason: "" };
 const shards = [1, 2, 3, 9] as never;
@@ -68,7 +68,7 @@ it("calls only that now which is", () => {
 
 it("writes every setting as the node reads it", () => {
   const config = { ...defaultNamespaceConfig, maxBytes: 3 * 2 ** 29, ttlDefaultMs: 90_000 };
-  const written = settingRows.map(([key, one]) => `${one.name}=${settingText(one, config[key])}`);
+  const written = Object.entries(configTexts(config)).map((entry) => entry.join("="));
   expect(written).toContain("max_bytes=1536mb");
   expect(written).toContain("ttl_default=90s");
   expect(parseNamespaceAssignments(written, defaultNamespaceConfig)).toEqual({ ok: true, config });

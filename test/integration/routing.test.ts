@@ -124,3 +124,31 @@ describe("any node", () => {
     }
   });
 });
+
+it("previews a shard move without starting it", async () => {
+  const { admin } = cluster.client;
+  const preview = (to: string) =>
+    cachectlJson([
+      ...cluster.ctl,
+      "shard",
+      "move",
+      "0",
+      "--to",
+      to,
+      "--dry-run",
+      "--reason",
+      "preview",
+    ]);
+  await eventually(async () => {
+    const { primary, backups = [] } = (await admin.shards([0]))[0]?.record ?? {};
+    for (const to of ids) {
+      const what = backups.some(({ node }) => node === to) ? "role" : "copy";
+      const moves = to === primary?.node ? 0 : [{ shard: 0, from: primary?.node, to, what }];
+      expect(await preview(to)).toMatchObject({ code: 0, json: { moves } });
+    }
+  });
+  expect((await preview("n9")).code).toBe(3);
+  expect((await admin.operations({ ended: true })).map(({ reason }) => reason)).not.toContain(
+    "preview",
+  );
+});

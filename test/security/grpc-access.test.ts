@@ -62,6 +62,7 @@ const doors: Readonly<Record<string, readonly string[]>> = {
     "CacheService/Scan",
     "CacheService/Session",
     "InvalidationService/Subscribe",
+    "DescribeItem",
     "OriginService/SampleKeys",
     "OriginService/Inspect",
     "OriginService/ListFailed",

@@ -210,10 +210,10 @@ describe("over HTTP", () => {
     ...Array.from(consoleRoutes, ([path, needs]) => ({
       path: needs.scope === "namespace" ? `${path}?namespace=default` : path,
       needs,
-      ...(path === "/console/action" && { body: {} }),
+      ...(["/console/action", "/console/item"].includes(path) && { body: {} }),
     })),
     ...Object.entries(actionPermissions).map(([kind, needs]) => {
-      return { path: "/console/action", needs, body: { ...fields, kind } };
+      return { path: "/console/action", needs, body: { ...fields, kind, target: "AAAA" } };
     }),
     ...Object.values(cacheServiceDefinition)
       .filter(({ path }) => accessRuleOf(path)?.needs !== "each part")

@@ -108,6 +108,34 @@ describe("data", () => {
     ]);
   });
 
+  it("invalidates only what an explicit scope names, and nothing for an empty list", async () => {
+    const method = "CacheService.Invalidate";
+    const [namespace, keys, tags] = ["default", [Buffer.from("scoped")], ["green"]];
+    const mismatched = [
+      { scope: "KEYS", tags },
+      { scope: "TAGS", keys },
+      { scope: "NAMESPACE", tags },
+      { scope: 9 },
+    ];
+    await set("scoped", "1", { tags });
+    for (const scope of ["KEYS", "TAGS"]) await node.call(method, { namespace, scope });
+    for (const fields of mismatched) {
+      expect((await node.refused(method, { namespace, ...fields })).error.message).toContain(
+        "scope",
+      );
+    }
+    expect(await get("scoped")).toMatchObject({ status: "HIT" });
+    for (const fields of [
+      { scope: "KEYS", keys },
+      { scope: "TAGS", tags },
+      { scope: "NAMESPACE" },
+    ]) {
+      await set("scoped", "1", { tags });
+      await node.call(method, { namespace, ...fields });
+      expect(await get("scoped")).toMatchObject({ status: "MISS" });
+    }
+  });
+
   it("invalidates by key, tag and namespace, with a receipt that covers every slot", async () => {
     await set("t1", "1", { tags: ["red"] });
     await set("t2", "2", { tags: ["blue"] });

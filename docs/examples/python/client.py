@@ -27,6 +27,7 @@ with grpc.insecure_channel(endpoint) as channel:
     print(f"{found.value.decode()}, version {found.version}")
 
     # Everything with the tag is gone on all nodes when this returns.
-    call("Invalidate", api.InvalidateRequest(namespace="default", tags=["python"]), api.InvalidateResponse)
+    tagged = api.InvalidateRequest(namespace="default", scope=api.InvalidateRequest.TAGS, tags=["python"])
+    call("Invalidate", tagged, api.InvalidateResponse)
     gone = call("Get", api.GetRequest(namespace="default", key=key), api.GetResponse)
     assert gone.status == api.GetResponse.MISS

@@ -1,26 +1,35 @@
 // Parses, validates and authorizes the actions that the web console submits: failover, drain,
-// memory moves and namespace changes.
+// memory moves, namespace changes, deletions and invalidations.
 
 import type { IncomingMessage } from "node:http";
 import type { Permission } from "../../model/access.js";
 import { CacheError } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
-import type { Viewer } from "./source.js";
 import type { Action } from "./view.js";
+import type { Viewer } from "./viewer.js";
 
-/** The permission of each action. All need the role operator, on the cluster or on a namespace. */
+/** The permission of each action. */
 export const actionPermissions: Readonly<Record<Action["kind"], Permission>> = {
   "fail-over": { scope: "cluster", action: "operate" },
   drain: { scope: "cluster", action: "operate" },
   undrain: { scope: "cluster", action: "operate" },
   "move-memory": { scope: "cluster", action: "operate" },
   "set-policy": { scope: "namespace", action: "operate" },
+  "delete-key": { scope: "namespace", action: "write" },
+  "invalidate-key": { scope: "namespace", action: "write" },
+  "invalidate-tag": { scope: "namespace", action: "write" },
 };
 
-const actionKinds = "fail-over, drain, undrain, move-memory and set-policy";
+const actionKinds = Object.keys(actionPermissions).join(", ");
 
-/** @throws {CacheError} INVALID_ARGUMENT when it is too long or no action */
-export async function readAction(request: IncomingMessage): Promise<Action> {
+type Fields = Readonly<Record<string, unknown>>;
+
+/** @throws {CacheError} INVALID_ARGUMENT if the body is too long or not a JSON object */
+export async function readFields(request: IncomingMessage): Promise<Fields> {
+  // Forms of other sites cannot send this type.
+  if (!/^application\/json\b/.test(request.headers["content-type"] ?? "")) {
+    throw wrong("Content-Type must be application/json");
+  }
   const parts: Buffer[] = [];
   let length = 0;
   for await (const part of request as AsyncIterable<Buffer>) {
@@ -37,10 +46,11 @@ export async function readAction(request: IncomingMessage): Promise<Action> {
     throw wrong("the action is not valid JSON");
   }
   if (typeof fields !== "object" || fields === null) throw wrong("expected a JSON object");
-  return actionOf(fields as Readonly<Record<string, unknown>>);
+  return fields as Fields;
 }
 
-function actionOf(fields: Readonly<Record<string, unknown>>): Action {
+/** @throws {CacheError} INVALID_ARGUMENT naming the invalid field */
+export function actionOf(fields: Fields): Action {
   const text = (name: string): string => {
     const value = fields[name];
     if (typeof value === "string" && value.length <= 256) return value;
@@ -62,6 +72,10 @@ function actionOf(fields: Readonly<Record<string, unknown>>): Action {
       return { requestId, kind, node: text("node") };
     case "move-memory":
       return { requestId, kind, from: text("from"), to: text("to"), bytes: whole("bytes") };
+    case "delete-key":
+    case "invalidate-key":
+    case "invalidate-tag":
+      return { requestId, kind, namespace: text("namespace"), target: targetOf(fields) };
     case "set-policy": {
       const isTrial = fields["isTrial"] === true;
       const named = { namespace: text("namespace"), version: whole("version") };
@@ -70,6 +84,12 @@ function actionOf(fields: Readonly<Record<string, unknown>>): Action {
     default:
       throw wrong(`unknown action "${kind}"; valid actions: ${actionKinds}`);
   }
+}
+
+/** The key id or tag of a request. */
+export function targetOf({ target }: Fields): string {
+  if (typeof target === "string") return target;
+  throw wrong("target must be a string");
 }
 
 function textsOf(value: unknown): Record<string, string> {
@@ -85,13 +105,16 @@ function textsOf(value: unknown): Record<string, string> {
 
 /** @throws {CacheError} PERMISSION_DENIED when the viewer may not do that */
 export function demandAllowed(action: Action, viewer: Viewer): void {
+  const isWrite = actionPermissions[action.kind].action === "write";
+  const allows = isWrite ? viewer.writes : viewer.mayChange;
   const isAllowed =
     actionPermissions[action.kind].scope === "namespace" && "namespace" in action
-      ? viewer.mayChange(action.namespace)
+      ? allows(action.namespace)
       : viewer.mayOperate;
   if (isAllowed) return;
   const who = viewer.name ?? "an anonymous user";
-  throw new CacheError("PERMISSION_DENIED", `${who} needs the operator role for this action`);
+  const role = isWrite ? "writer" : "operator";
+  throw new CacheError("PERMISSION_DENIED", `${who} needs the ${role} role for this action`);
 }
 
 function wrong(message: string): CacheError {

@@ -8,12 +8,17 @@ import type { RequestMeter } from "../../service/traffic/request-meter.js";
 import { TrafficHistory } from "../../service/traffic/traffic-history.js";
 import type { AccessGuard } from "../admission/guard.js";
 import type { AdminBackend } from "../grpc/admin/admin-handlers.js";
+import type { RedisListener } from "../resp/listener.js";
 import { Console } from "./console.js";
+import { KeyBrowser, type KeyBrowserParts } from "./key-browser.js";
+import { RedisActivity } from "./redis-activity.js";
 import { NodeConsole } from "./source.js";
 
 export function consoleOf(parts: {
   readonly node: NodeDriver;
   readonly backend: AdminBackend;
+  readonly items: KeyBrowserParts;
+  readonly redis: Pick<RedisListener, "services">;
   readonly meter: RequestMeter;
   readonly guard: AccessGuard;
   /** Whether the node has TLS. */
@@ -22,9 +27,11 @@ export function consoleOf(parts: {
   const { node, backend, meter, guard, isSecure } = parts;
   const history = new TrafficHistory(node, meter);
   const watch = new ClusterWatch({ ...backend, node, history });
+  const keys = new KeyBrowser(parts.items, systemClock);
+  const activity = new RedisActivity(node, parts.redis.services);
   const release = releaseVersion();
   return new Console(
-    new NodeConsole({ release, isSecure, clock: systemClock, watch, backend }),
+    new NodeConsole({ release, isSecure, clock: systemClock, watch, backend, keys, activity }),
     guard,
   );
 }

@@ -1,4 +1,4 @@
-// The HTTP routes of the web console. Static files are public; the event stream, memory reports and
+// The HTTP routes of the web console. Static files are public; the event stream, queries and
 // actions require authorization.
 
 import type { IncomingMessage, ServerResponse } from "node:http";
@@ -10,17 +10,22 @@ import { readBy, seenBy } from "../../model/memory-report.js";
 import { callerOfRequest } from "../admission/caller.js";
 import type { AccessGuard } from "../admission/guard.js";
 import { asCacheError } from "../grpc/error-status.js";
-import { demandAllowed, readAction } from "./actions.js";
+import { namespaceName } from "../grpc/request-fields.js";
+import { actionOf, demandAllowed, readFields, targetOf } from "./actions.js";
 import { LivePage } from "./live-page.js";
 import { memoryView } from "./memory-view.js";
 import { pageFile, pagePaths } from "./page-files.js";
 import { connectionOf, pageHeaders, strangerOf, type Visit } from "./site.js";
-import type { ConsoleSource, Viewer } from "./source.js";
-import type { Done, MemoryView } from "./view.js";
+import type { ConsoleSource } from "./source.js";
+import { type Viewer, viewerOf } from "./viewer.js";
 
 const streamPath = "/console/stream";
 const actionPath = "/console/action";
 const memoryPath = "/console/memory";
+const keysPath = "/console/keys";
+/** Uses POST, since a key may be too long for a URL. */
+const itemPath = "/console/item";
+const clientsPath = "/console/clients";
 
 /** The paths that the console answers. Each action has a further permission of its own. */
 export const consoleRoutes: ReadonlyMap<string, Permission> = new Map<string, Permission>([
@@ -28,6 +33,9 @@ export const consoleRoutes: ReadonlyMap<string, Permission> = new Map<string, Pe
   [streamPath, { scope: "cluster", action: "see" }],
   [actionPath, { scope: "cluster", action: "see" }],
   [memoryPath, { scope: "namespace", action: "see" }],
+  [keysPath, { scope: "namespace", action: "read" }],
+  [itemPath, { scope: "namespace", action: "read" }],
+  [clientsPath, { scope: "cluster", action: "see" }],
 ]);
 
 const statusOf: Readonly<Record<string, number>> = {
@@ -56,7 +64,7 @@ export class Console {
       sendFile(request, response, path, visit);
       return;
     }
-    const refusal = strangerOf(visit, path === actionPath && method === "POST");
+    const refusal = strangerOf(visit, method === "POST");
     if (refusal !== undefined) {
       refuse(response, new CacheError("PERMISSION_DENIED", refusal));
       return;
@@ -76,13 +84,15 @@ export class Console {
       return;
     }
     try {
-      if (method !== (path === actionPath ? "POST" : "GET")) {
+      if (method !== (path === actionPath || path === itemPath ? "POST" : "GET")) {
         throw new CacheError("INVALID_ARGUMENT", `method ${method} is not allowed for ${path}`);
       }
       const viewer = this.#viewerOf(request);
       if (path === streamPath) this.#stream(response, viewer);
       else if (path === memoryPath) this.#memory(request, response, viewer());
-      else await this.#act(request, response, viewer());
+      else if (path === actionPath) await this.#act(request, response, viewer());
+      else if (path === clientsPath) send(response, 200, await this.#source.clients(viewer()));
+      else send(response, 200, await this.#browse(request, path, viewer()));
     } catch (error) {
       refuse(response, asCacheError(error));
     }
@@ -95,19 +105,7 @@ export class Console {
   #viewerOf(request: IncomingMessage): () => Viewer {
     const guard = this.#guard;
     const caller = callerOfRequest(request, guard);
-    const viewer = (): Viewer => {
-      const refusal = guard.mayDo(caller, "see");
-      if (refusal !== undefined) throw refusal;
-      const [seen, read] = [guard.view(caller, "see"), guard.view(caller, "read")];
-      return {
-        name: caller.name,
-        mayOperate: guard.mayDo(caller, "operate") === undefined,
-        seesAll: seen === undefined,
-        sees: (namespace) => seen?.has(namespace) ?? true,
-        reads: (namespace) => read?.has(namespace) ?? true,
-        mayChange: (namespace) => guard.mayDo(caller, "operate", namespace) === undefined,
-      };
-    };
+    const viewer = (): Viewer => viewerOf(caller, guard);
     viewer();
     return viewer;
   }
@@ -121,6 +119,8 @@ export class Console {
     response.on("close", () => {
       this.#open--;
     });
+    // Otherwise nginx holds the events back in its buffer.
+    response.setHeader("x-accel-buffering", "no");
     response.writeHead(200, { "content-type": "text/event-stream", "cache-control": "no-store" });
     new LivePage(response, this.#source, viewer);
   }
@@ -130,28 +130,36 @@ export class Console {
     const [namespace, prefix] = [query.get("namespace") ?? "", utf8(query.get("prefix") ?? "")];
     // The sizes of prefixes would spell out keys.
     const isAllowed = prefix.length > 0 ? viewer.reads(namespace) : viewer.sees(namespace);
-    if (namespace !== "" && !isAllowed) {
-      const text = `permission denied for ${viewer.name}; viewing keys requires the reader role`;
-      throw new CacheError("PERMISSION_DENIED", text);
-    }
+    if (namespace !== "" && !isAllowed) throw notReader(viewer);
     this.#source.memory({ namespace, prefix }, (report) => {
       if (report instanceof CacheError) refuse(response, report);
       else send(response, 200, memoryView(readBy(seenBy(report, viewer.sees), viewer.reads)));
     });
   }
 
+  async #browse(request: IncomingMessage, path: string, viewer: Viewer): Promise<object> {
+    const query = new URLSearchParams(request.url?.slice(path.length));
+    const namespace = namespaceName(query.get("namespace") ?? "");
+    if (!viewer.reads(namespace)) throw notReader(viewer);
+    const { keys } = this.#source;
+    if (path === itemPath) return keys.item({ namespace, id: targetOf(await readFields(request)) });
+    const prefix = utf8(query.get("prefix") ?? "");
+    return keys.search({ namespace, prefix, cursor: Number(query.get("cursor")) });
+  }
+
   async #act(request: IncomingMessage, response: ServerResponse, viewer: Viewer): Promise<void> {
-    // Forms of other sites cannot send this type.
-    if (!/^application\/json\b/.test(request.headers["content-type"] ?? "")) {
-      throw new CacheError("INVALID_ARGUMENT", "Content-Type must be application/json");
-    }
-    const action = await readAction(request);
+    const action = actionOf(await readFields(request));
     demandAllowed(action, viewer);
     this.#source.act(action, viewer, (error) => {
       if (error === undefined) send(response, 200, {});
       else refuse(response, error);
     });
   }
+}
+
+function notReader({ name }: Viewer): CacheError {
+  const text = `permission denied for ${name}; viewing keys requires the reader role`;
+  return new CacheError("PERMISSION_DENIED", text);
 }
 
 function sendFile(
@@ -180,7 +188,7 @@ function refuse(response: ServerResponse, { code, message }: CacheError): void {
   else send(response, statusOf[code] ?? 409, { error: { code, message } });
 }
 
-function send(response: ServerResponse, status: number, done: Done | MemoryView): void {
+function send(response: ServerResponse, status: number, body: object): void {
   const type = { "content-type": "application/json", "cache-control": "no-store" };
-  response.writeHead(status, type).end(JSON.stringify(done));
+  response.writeHead(status, type).end(JSON.stringify(body));
 }

@@ -2,8 +2,9 @@
 // twice a second so that the browser quickly detects a dead node.
 
 import type { ServerResponse } from "node:http";
-import type { ConsoleSource, Viewer } from "./source.js";
+import type { ConsoleSource } from "./source.js";
 import type { Views } from "./view.js";
+import type { Viewer } from "./viewer.js";
 import { settingViews } from "./views.js";
 
 /** Milliseconds between two signs of life. */

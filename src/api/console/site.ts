@@ -76,6 +76,9 @@ function isOwnHost(host: string, { nodes, isLocal }: Visit): boolean {
 function isOwnOrigin(origin: string, { headers, isSecure, nodes }: Visit): boolean {
   const scheme = isSecure ? "https" : "http";
   if (origin === `${scheme}://${headers.host}`) return true;
+  // A reverse proxy changes the host or scheme. Pages cannot set this header, and browsers send it
+  // only to HTTPS and localhost, which DNS rebinding cannot impersonate.
+  if (headers["sec-fetch-site"] === "same-origin") return true;
   const wanted = plain(origin);
   return nodes.some((node) => plain(consoleUrl(node, isSecure)) === wanted);
 }

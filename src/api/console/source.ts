@@ -11,8 +11,11 @@ import { refusalAsOf } from "../../service/admin/control-reader.js";
 import type { MemoryQuestion } from "../../service/memory/memory-reports.js";
 import { type AdminBackend, nodeStateCommand } from "../grpc/admin/admin-handlers.js";
 import { nodeStateNumber } from "../grpc/topology-messages.js";
+import type { KeyBrowser } from "./key-browser.js";
+import type { RedisActivity } from "./redis-activity.js";
 import { consoleUrl, type Reached } from "./site.js";
-import type { Action, Views } from "./view.js";
+import type { Action, ClientsView, ItemAction, Views } from "./view.js";
+import type { Viewer } from "./viewer.js";
 import {
   clusterView,
   eventViews,
@@ -24,21 +27,11 @@ import {
   trafficView,
 } from "./views.js";
 
-/** The user of a page, with the present rights. */
-export type Viewer = {
-  /** The user's name, for the history; undefined = nobody in particular. */
-  readonly name: string | undefined;
-  readonly mayOperate: boolean;
-  /** Whether no namespace is hidden from it. */
-  readonly seesAll: boolean;
-  sees(namespace: string): boolean;
-  reads(namespace: string): boolean;
-  mayChange(namespace: string): boolean;
-};
-
 export type ConsoleSource = {
   readonly self: string;
   readonly release: string;
+  readonly keys: Pick<KeyBrowser, "search" | "item">;
+  clients(viewer: Viewer): Promise<ClientsView>;
   /** All nodes that a page may go on with. */
   nodes(): readonly Reached[];
   /** Follows the cluster; `listener` is called about once a second. Returns how to end it. */
@@ -60,6 +53,8 @@ type Parts = {
   readonly release: string;
   readonly isSecure: boolean;
   readonly clock: Clock;
+  readonly keys: KeyBrowser;
+  readonly activity: RedisActivity;
   readonly watch: ClusterWatch;
   readonly backend: Pick<AdminBackend, "admin" | "memory" | "resharding" | "self" | "state">;
 };
@@ -67,6 +62,7 @@ type Parts = {
 export class NodeConsole implements ConsoleSource {
   readonly self: string;
   readonly release: string;
+  readonly keys: KeyBrowser;
   readonly #parts: Parts;
   readonly #shards = remembered(shardViews);
   readonly #events = remembered(eventViews);
@@ -74,6 +70,7 @@ export class NodeConsole implements ConsoleSource {
   constructor(parts: Parts) {
     this.self = parts.backend.self;
     this.release = parts.release;
+    this.keys = parts.keys;
     this.#parts = parts;
   }
 
@@ -98,7 +95,7 @@ export class NodeConsole implements ConsoleSource {
       cluster: clusterView(status, (node) => consoleUrl(node, isSecure)),
       shards: this.#shards([shards, nodes, served], status),
       traffic: trafficView(watched, { revision, wall: clock.wall() }, viewer.sees),
-      namespaces: namespaceViews(state, viewer.mayChange).filter(({ name }) => viewer.sees(name)),
+      namespaces: namespaceViews(state, viewer).filter(({ name }) => viewer.sees(name)),
       operations: operationViews(watched, state),
       events: viewer.mayOperate ? this.#events([state.history], state.history) : null,
       losses: lossViews(state),
@@ -107,6 +104,10 @@ export class NodeConsole implements ConsoleSource {
   }
 
   act(action: Action, viewer: Viewer, respond: (error: CacheError | undefined) => void): void {
+    if ("target" in action) {
+      this.keys.act(action, respond);
+      return;
+    }
     const { clock } = this.#parts;
     const deadline = after(clock.now(), actionMs);
     const { requestId } = action;
@@ -119,7 +120,15 @@ export class NodeConsole implements ConsoleSource {
     backend.memory.ask(question, after(clock.now(), actionMs), respond);
   }
 
-  #do(action: Action, terms: ChangeTerms, respond: (changed: Changed) => void): void {
+  clients(viewer: Viewer): Promise<ClientsView> {
+    return this.#parts.activity.view(viewer);
+  }
+
+  #do(
+    action: Exclude<Action, ItemAction>,
+    terms: ChangeTerms,
+    respond: (changed: Changed) => void,
+  ): void {
     const { admin, resharding } = this.#parts.backend;
     const reason = "asked for on the console";
     switch (action.kind) {

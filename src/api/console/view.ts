@@ -55,6 +55,8 @@ export type ShardView = {
   /** The other copies that are in sync, and those that are not yet. */
   readonly copies: readonly string[];
   readonly joining: readonly string[];
+  /** The read replicas; absent = none. */
+  readonly followers?: readonly string[] | undefined;
   readonly serves: boolean;
 };
 
@@ -89,6 +91,8 @@ export type NamespaceView = {
   /** Every setting as text, by name. */
   readonly config: Readonly<Record<string, string>>;
   readonly mayChange: boolean;
+  readonly mayRead: boolean;
+  readonly mayWrite: boolean;
 };
 
 export type OperationView = {
@@ -184,6 +188,61 @@ export type MemoryView = {
   readonly silentNodes: readonly string[];
 };
 
+/** `id` is the key in base64; `text` is for display and may be truncated. */
+export type KeyView = { readonly id: string; readonly text: string; readonly type: string };
+
+/** One page of a key search. `cursor` continues it; 0 = complete. */
+export type KeysView = { readonly keys: readonly KeyView[]; readonly cursor: number };
+
+export type ItemView = {
+  readonly type: string;
+  /** The bytes of a string, or the elements of a collection. */
+  readonly length: number;
+  /** The beginning of a string; hexadecimal unless it is UTF-8. */
+  readonly value: string;
+  /** The first elements of a collection, such as [field, value]. */
+  readonly elements: readonly (readonly string[])[];
+  readonly version: number;
+  /** null = no expiry. */
+  readonly ttlMs: number | null;
+  readonly tags: readonly string[];
+  readonly shard: number;
+};
+
+/** The Redis connections and slow commands of all nodes, as far as the user may see them. */
+export type ClientsView = {
+  /** May exceed the number of listed clients. */
+  readonly clientCount: number;
+  readonly clients: readonly {
+    readonly node: string;
+    readonly address: string;
+    readonly name: string;
+    readonly user: string;
+    readonly namespace: string;
+    readonly library: string;
+    readonly ageMs: number;
+    readonly command: string;
+  }[];
+  /** Newest first. */
+  readonly slow: readonly {
+    readonly node: string;
+    /** Unix time in seconds. */
+    readonly time: number;
+    readonly us: number;
+    readonly command: string;
+    readonly client: string;
+    readonly namespace: string;
+  }[];
+  readonly silentNodes: readonly string[];
+};
+
+/** An action on items. `target` is the `id` of a key, or a tag. */
+export type ItemAction = {
+  readonly kind: "delete-key" | "invalidate-key" | "invalidate-tag";
+  readonly namespace: string;
+  readonly target: string;
+};
+
 /** The events of the stream by name. Each replaces what came before, except for `traffic`. */
 export type Views = {
   readonly welcome: Welcome;
@@ -200,6 +259,7 @@ export type Views = {
 
 /** A request of a page. A repeated `requestId` takes effect once. */
 export type Action = { readonly requestId: string } & (
+  | ItemAction
   | { readonly kind: "fail-over"; readonly shard: number; readonly to: string }
   | { readonly kind: "drain" | "undrain"; readonly node: string }
   | {

@@ -3,7 +3,8 @@
 
 import type { ControlState, HistoryRow, LossRecord } from "../../control/state/control-state.js";
 import { healthOf } from "../../model/cluster-health.js";
-import { type NamespaceSetting, settingRows } from "../../model/namespace-config.js";
+import { settingRows } from "../../model/namespace-config.js";
+import { configTexts } from "../../model/namespace-schema.js";
 import { sameMember } from "../../model/shard-map.js";
 import type { StatusReport } from "../../service/admin/admin-service.js";
 import type { Watched } from "../../service/admin/cluster-watch.js";
@@ -25,6 +26,7 @@ import type {
   TrafficRow,
   TrafficView,
 } from "./view.js";
+import type { Viewer } from "./viewer.js";
 
 /** The latest rows of the history that a page shows. */
 const eventsMax = 300;
@@ -67,7 +69,7 @@ export function problemText(problem: string, nodes: ReadonlyMap<string, unknown>
 }
 
 export function shardViews({ state, serving }: StatusReport): ShardView[] {
-  return state.shards.map(({ id, slots, primary, backups, joining, inSync }) => {
+  return state.shards.map(({ id, slots, primary, backups, joining, inSync, followers }) => {
     const isInSync = (one: (typeof backups)[number]) =>
       inSync.some((each) => sameMember(each, one));
     return {
@@ -77,6 +79,7 @@ export function shardViews({ state, serving }: StatusReport): ShardView[] {
       primary: primary?.node ?? null,
       copies: backups.filter(isInSync).map(({ node }) => node),
       joining: [...backups.filter((one) => !isInSync(one)), ...joining].map(({ node }) => node),
+      followers: followers?.map(({ node }) => node),
       serves: serving.has(id),
     };
   });
@@ -107,18 +110,15 @@ function brief(value: number | null): number | null {
   return value === null ? null : Number(value.toPrecision(3));
 }
 
-export function namespaceViews(
-  { namespaces }: ControlState,
-  mayChange: (namespace: string) => boolean,
-): NamespaceView[] {
+export function namespaceViews({ namespaces }: ControlState, viewer: Viewer): NamespaceView[] {
   return [...namespaces.values()].map(({ name, version, config }) => ({
     name,
     version,
     maxBytes: config.maxBytes,
-    config: Object.fromEntries(
-      settingRows.map(([key, setting]) => [setting.name, settingText(setting, config[key])]),
-    ),
-    mayChange: mayChange(name),
+    config: configTexts(config),
+    mayChange: viewer.mayChange(name),
+    mayRead: viewer.reads(name),
+    mayWrite: viewer.writes(name),
   }));
 }
 
@@ -127,34 +127,6 @@ export const settingViews: readonly SettingView[] = settingRows.map(([, setting]
   const words = kind === "choice" ? setting.allowed : kind === "toggle" ? ["true", "false"] : [];
   return { name, help, words };
 });
-
-const units = {
-  bytes: [
-    [2 ** 40, "tb"],
-    [2 ** 30, "gb"],
-    [2 ** 20, "mb"],
-    [2 ** 10, "kb"],
-  ],
-  ms: [
-    [86_400_000, "d"],
-    [3_600_000, "h"],
-    [60_000, "m"],
-    [1000, "s"],
-    [1, "ms"],
-  ],
-  percent: [],
-  count: [],
-} as const;
-
-/** A value as a person would write it, and as the node reads it again: `64mb`, `10m`, `none`. */
-export function settingText(setting: NamespaceSetting, value: string | number | boolean): string {
-  if (typeof value !== "number" || !("noneAllowed" in setting)) {
-    return String(value);
-  }
-  if (value === 0) return setting.noneAllowed ? "none" : "0";
-  const [size, unit] = units[setting.kind].find(([one]) => value % one === 0) ?? [1, ""];
-  return `${value / size}${unit}`;
-}
 
 export function operationViews({ reports }: Watched, state: ControlState): OperationView[] {
   if (state.underWay.size === 0) return [];
@@ -223,8 +195,6 @@ function lossText({ clean, lostCount, from, keptThrough }: LossRecord): string {
   return `${what} that ${whose} had not replicated ${lostCount === 1 ? "was" : "were"} lost.`;
 }
 
-const utf8 = new TextDecoder("utf-8", { fatal: true });
-
 export function hotKeyView(one: HotKeyReport): HotKeyView {
   const { namespace, shard, node, reads, nearReads, writes } = one;
   const rates = { reads, nearReads, writes, isKeptNear: one.keptNear };
@@ -238,11 +208,19 @@ export function hotKeyView(one: HotKeyReport): HotKeyView {
   };
 }
 
-/** Keys are bytes. Those that are no text are shown in hexadecimal digits. */
 export function keyText(key: Uint8Array): string {
+  return displayText(key, 200);
+}
+
+/** Truncated UTF-8 text, or hexadecimal digits if the bytes are not text. */
+export function displayText(bytes: Uint8Array, bytesMax: number): string {
+  const isCut = bytes.length > bytesMax;
   try {
-    return utf8.decode(key.subarray(0, 200));
+    // In streaming mode, a character that the cut divides is not an error.
+    const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
+    return decoder.decode(bytes.subarray(0, bytesMax), { stream: isCut }) + (isCut ? "…" : "");
   } catch {
-    return `0x${Buffer.from(key.subarray(0, 100)).toString("hex")}`;
+    const head = Buffer.from(bytes.subarray(0, bytesMax / 2));
+    return `0x${head.toString("hex")}${head.length < bytes.length ? "…" : ""}`;
   }
 }

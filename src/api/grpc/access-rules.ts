@@ -127,6 +127,7 @@ const admin: Readonly<Record<string, AccessRule>> = {
   WaitEffective: settings("see"),
   ListNamespaces: list,
   GetNamespaceStats: { ...list, scope: "namespace" },
+  DescribeItem: item("read"),
   ListHotKeys: {
     ...cluster("see"),
     hidesItems: (response: { readonly keys: readonly Spaced[] }, read) => {

@@ -156,6 +156,10 @@ function invalidateHandler(
     context,
     (request, deadline, reply, _caller, trace) => {
       const asked = { ...invalidation(request, deadline), trace };
+      if (!asked.wholeNamespace && asked.keys.length + asked.tags.length === 0) {
+        reply.ok({ mapVersion: backend.map().mapVersion });
+        return;
+      }
       backend.invalidations.invalidate(asked, (result) => {
         if (result.ok) {
           pasts.of(reply.peer, context.clock.now())?.noteAll(result.receipt.parts);

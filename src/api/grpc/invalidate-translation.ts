@@ -14,7 +14,7 @@ import type { Receipts, Trace } from "../../service/invalidation/receipts.js";
 import { keyField, namespaceName, refusal, tagsField } from "./request-fields.js";
 import { type CallContext, unary } from "./unary.js";
 
-const { Mode, Wait } = cache.v1.InvalidateRequest;
+const { Mode, Scope, Wait } = cache.v1.InvalidateRequest;
 const { Outcome } = cache.v1.InvalidatedShard;
 
 /** The most shards that an error lists. More might not fit into a trailer. */
@@ -31,12 +31,22 @@ export function invalidation(message: cache.v1.InvalidateRequest, deadline: Inst
     namespace: namespaceName(message.namespace),
     keys: keys.map(keyField),
     tags: tagsField(tags, limits.invalidateTargetsMax),
-    wholeNamespace: keys.length === 0 && tags.length === 0,
+    wholeNamespace: isWholeNamespace(message),
     soft,
     wait: wait(message.wait),
     region: message.region,
     deadline,
   };
+}
+
+function isWholeNamespace({ scope, keys, tags }: cache.v1.InvalidateRequest): boolean {
+  if (scope === Scope.SCOPE_UNSPECIFIED) return keys.length === 0 && tags.length === 0;
+  if (![Scope.KEYS, Scope.TAGS, Scope.NAMESPACE].includes(scope)) {
+    throw refusal(`unknown scope ${scope}; use KEYS, TAGS or NAMESPACE`);
+  }
+  if (keys.length > 0 && scope !== Scope.KEYS) throw refusal("keys require scope KEYS");
+  if (tags.length > 0 && scope !== Scope.TAGS) throw refusal("tags require scope TAGS");
+  return scope === Scope.NAMESPACE;
 }
 
 function wait(wanted: cache.v1.InvalidateRequest.Wait): Invalidation["wait"] {

@@ -174,6 +174,11 @@ export class RedisListener {
     return this.#shared.memory;
   }
 
+  /** For the console and `cachectl`, which inspect items, clients and the slow log. */
+  get services(): Pick<Services, "clients" | "data" | "databases" | "stats"> {
+    return this.#services;
+  }
+
   /** Whether there is a command of this name. */
   serves(name: string): boolean {
     const bytes = bytesOf(name);

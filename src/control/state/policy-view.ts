@@ -1,6 +1,7 @@
 // The control state as a policy, without secrets and computed values, and the difference between
 // two states in the same terms.
 
+import { clusterSettingTexts, regionSettingTexts } from "../../model/cluster-settings.js";
 import { defaultNamespaceConfig } from "../../model/namespace-config.js";
 import { configTexts } from "../../model/namespace-schema.js";
 import {
@@ -9,13 +10,12 @@ import {
   type PolicyChange,
   type SettingTexts,
 } from "../../model/policy.js";
-import { formatDuration } from "../../model/quantity.js";
 import { configuredLease, defaultSettings, type Settings } from "../../model/settings.js";
 import { adminName, namespacesByRole, type User } from "../../model/user.js";
 import { type ControlState, type NamespaceRecord, readModeOf } from "./control-state.js";
 
 export function policyOf({ settings, namespaces, users }: ControlState): Policy {
-  const regionDefaults = settings.home === "" ? regionTexts(defaultSettings) : {};
+  const regionDefaults = settings.home === "" ? regionSettingTexts(defaultSettings) : {};
   return {
     cluster: without(regionDefaults, clusterTexts(settings)),
     namespaces: Array.from(namespaces.values(), (record) => ({
@@ -66,28 +66,7 @@ function namespaceTexts(record: NamespaceRecord): SettingTexts {
 }
 
 function clusterTexts(settings: Settings): SettingTexts {
-  const onOrOff = (isOn: boolean): string => (isOn ? "on" : "off");
-  return {
-    lease: formatDuration(configuredLease(settings)),
-    copies: String(settings.copies),
-    auto_upgrade: onOrOff(settings.autoUpgrade),
-    auto_voters: onOrOff(settings.autoVoters !== false),
-    auto_balance: onOrOff(settings.autoBalance),
-    auto_split: onOrOff(settings.autoSplit),
-    return_wait: formatDuration(settings.returnWaitMs),
-    ...regionTexts(settings),
-  };
-}
-
-function regionTexts(settings: Settings): SettingTexts {
-  return {
-    home: settings.home || "none",
-    survive: settings.survive,
-    followers: String(settings.followers),
-    region_patience: formatDuration(settings.regionPatienceMs),
-    on_home_lost: settings.onHomeLost,
-    next_region: settings.nextRegion || "none",
-  };
+  return clusterSettingTexts({ ...settings, leaseMs: configuredLease(settings) });
 }
 
 function roleTexts({ grants }: User): SettingTexts {

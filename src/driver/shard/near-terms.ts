@@ -13,8 +13,9 @@ export function nearTerms(
   { namespace, key }: Pick<GetRequest, "namespace" | "key">,
 ): NearTerms {
   const view = store.resolve(namespace);
-  if (view?.config.nearAllowed !== true) return { ttlMs: 0, tags: [] };
-  return { ttlMs: view.config.nearMaxTtlMs, tags: store.tagsOf({ namespace: view.id, key }) };
+  if (view === undefined) return { ttlMs: 0, tags: [] };
+  const ttlMs = view.config.nearAllowed ? view.config.nearMaxTtlMs : 0;
+  return { ttlMs, tags: store.tagsOf({ namespace: view.id, key }) };
 }
 
 /**

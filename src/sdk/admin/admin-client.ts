@@ -9,6 +9,7 @@ import {
 } from "../../gen/services.js";
 import { CacheError } from "../../model/cache-error.js";
 import { callUnary, checkArrival } from "../call/unary-call.js";
+import { type Key, keyBytes } from "../item-fields.js";
 import { type ClusterSettingsView, clusterSettingsOf } from "../map/cluster-view.js";
 import { nodeStateNumber } from "../map/wire-records.js";
 import { type InvalidationTrace, invalidationTraceOf } from "../receipt.js";
@@ -20,6 +21,7 @@ import {
   clusterStatusOf,
   type HistoryView,
   historyViewOf,
+  type ItemView,
   type LossView,
   lossViewOf,
   type NamespaceView,
@@ -62,6 +64,8 @@ export type ChangeOptions = AdminOptions & {
   /** Validates the change and responds as usual, but changes nothing. Default: false. */
   readonly dryRun?: boolean | undefined;
 };
+
+type HistoryOptions = AdminOptions & { readonly afterIndex?: number | undefined };
 
 /** Milliseconds for an inspection of an origin. */
 const inspectionMs = 60_000;
@@ -260,6 +264,20 @@ export class AdminClient {
     return { stats, silentNodes: reply.silentNodes, regions };
   }
 
+  /**
+   * Returns the type and tags of a cached item, and the first elements of a Redis collection.
+   * @throws {CacheError} NOT_FOUND if the key is not cached
+   */
+  async describeItem(namespace: string, key: Key, options: AdminOptions = {}): Promise<ItemView> {
+    const request = { namespace, key: keyBytes(key) };
+    const { type, tags, length, elements } = await this.#calls.retried(
+      admin.describeItem,
+      request,
+      options,
+    );
+    return { type, tags, length, elements: elements.map(({ parts }) => parts ?? []) };
+  }
+
   /** Lists hot keys, which take a large share of their node's capacity, heaviest first. */
   async hotKeys(options: AdminOptions = {}): Promise<HotKeysReport> {
     const { keys, silentNodes } = await this.#calls.ask(admin.listHotKeys, {}, options);
@@ -343,8 +361,12 @@ export class AdminClient {
   }
 
   /** Lists the newest `limit` entries of the cluster history, oldest first. 0 returns all. */
-  async history(limit = 0, options: AdminOptions = {}): Promise<readonly HistoryView[]> {
-    const reply = await this.#calls.ask(admin.listHistory, { limit }, options);
+  history(limit?: number, options?: AdminOptions): Promise<readonly HistoryView[]>;
+  /** With `afterIndex`, lists only entries above that Raft index. */
+  history(limit?: number, options?: HistoryOptions): Promise<readonly HistoryView[]>;
+  async history(limit = 0, options: HistoryOptions = {}): Promise<readonly HistoryView[]> {
+    const { afterIndex = 0 } = options;
+    const reply = await this.#calls.ask(admin.listHistory, { limit, afterIndex }, options);
     return reply.rows.map(historyViewOf);
   }
 

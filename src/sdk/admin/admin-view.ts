@@ -119,6 +119,17 @@ export type NamespaceView = {
   readonly readModeWaits: boolean;
 };
 
+/** The type, tags and size of a cached item. */
+export type ItemView = {
+  /** `string`, or the type of a Redis collection: `hash`, `set`, `list`, `zset` or `stream`. */
+  readonly type: string;
+  readonly tags: readonly string[];
+  /** The bytes of a string, or the elements of a collection. */
+  readonly length: number;
+  /** Up to 1,000 elements of a collection, such as [field, value] or [member, score]. */
+  readonly elements: readonly (readonly Uint8Array[])[];
+};
+
 /** One entry of the cluster history, such as a failover. */
 export type HistoryView = {
   /** The Raft index of the entry. */

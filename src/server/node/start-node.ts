@@ -11,6 +11,7 @@ import type { RelayBackend } from "../../api/grpc/node-relay.js";
 import { GrpcServer } from "../../api/grpc/server.js";
 import { RestApi } from "../../api/http/rest-api.js";
 import { HttpServer } from "../../api/http/server.js";
+import { ItemInspector } from "../../api/resp/item-inspector.js";
 import { RedisListener, type RedisListenerOptions } from "../../api/resp/listener.js";
 import { Latencies } from "../../base/latencies.js";
 import { after } from "../../base/time.js";
@@ -143,6 +144,7 @@ async function compose(
   const guard = guardOf(tls, node, { logger, metrics });
   const bounds = new RateLimiters(config.rates, systemClock);
   const redis = redisListener(config, services, { node, guard, bounds, tls, logger });
+  const inspector = new ItemInspector({ ...services, data: redis.services.data });
   const grpc = new GrpcServer({
     context: { clock: systemClock, logger, guard, bounds },
     transport,
@@ -150,12 +152,13 @@ async function compose(
     meter,
     plain: services.fastPathFor("session"),
     topology: topologyOf(node),
-    admin: { ...backend, reload: () => reload.run() },
+    admin: { ...backend, inspector, reload: () => reload.run() },
     origins,
     imports: { gate: data.imports, redis },
     relay: relayOf(node, config, tls?.material),
   });
-  const shown = consoleOf({ node, backend, meter, guard, isSecure: tls !== undefined });
+  const items = { ...data, inspector };
+  const shown = consoleOf({ node, backend, meter, guard, items, redis, isSecure: !!tls });
   const counted = { transport, metrics, meter, syncs, byNamespace: config.namespaceMetrics };
   const { flushes } = origins;
   const commands = restApiOf(node, grpc, { redis, guard, bounds });

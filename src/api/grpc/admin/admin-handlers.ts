@@ -19,6 +19,7 @@ import type { Policies } from "../../../service/admin/policies.js";
 import type { RegionStatistics } from "../../../service/admin/region-statistics.js";
 import type { Resharding } from "../../../service/admin/resharding.js";
 import type { MemoryReports } from "../../../service/memory/memory-reports.js";
+import type { ItemInspector } from "../../resp/item-inspector.js";
 import { notYet, refusal } from "../request-fields.js";
 import { nodeStateOf } from "../topology-messages.js";
 import { type CallContext, unary } from "../unary.js";
@@ -35,6 +36,7 @@ import {
 } from "./admin-messages.js";
 import { clusterHandlers } from "./cluster-handlers.js";
 import { hotKeysHandlers } from "./hot-keys-handlers.js";
+import { itemHandlers } from "./item-handlers.js";
 import { memoryHandlers } from "./memory-handlers.js";
 import { namespaceStatsHandlers } from "./namespace-stats-handlers.js";
 import { policyHandlers } from "./policy-handlers.js";
@@ -68,7 +70,10 @@ export type AdminBackend = {
 };
 
 /** The operators' actions on the node itself, besides those on the cluster. */
-export type NodeBackend = AdminBackend & { readonly reload: () => ReloadReport };
+export type NodeBackend = AdminBackend & {
+  readonly reload: () => ReloadReport;
+  readonly inspector: ItemInspector;
+};
 
 export function adminHandlers(
   context: CallContext,
@@ -81,6 +86,7 @@ export function adminHandlers(
     ...reshardingHandlers(context, backend),
     ...namespaceStatsHandlers(context, backend),
     ...hotKeysHandlers(context, backend),
+    ...itemHandlers(context, backend),
     ...memoryHandlers(context, backend),
     ...clusterHandlers(context, backend),
     ...regionHandlers(context, backend),

@@ -1,0 +1,35 @@
+// The output of `--dry-run` for the commands that change cluster settings.
+
+import { clusterSettingTexts, parseClusterSettings } from "../../src/model/cluster-settings.js";
+import type { PolicyChange, SettingTexts } from "../../src/model/policy.js";
+import type { Context } from "../context.js";
+import type { ExitCode } from "../exit-code.js";
+import { dryRunText } from "../output/changes.js";
+
+/** @param record the command's usual JSON output, which describes the unchanged cluster */
+export async function showSettingsPlan(
+  context: Context,
+  settings: SettingTexts,
+  record: object,
+): Promise<ExitCode> {
+  const current = await currentSettings(context);
+  const parsed = (name: string, text: string) =>
+    JSON.stringify(parseClusterSettings({ [name]: text }));
+  const fields = Object.entries(settings)
+    .map(([name, to]) => ({ name, from: current[name] ?? "", to }))
+    .filter(({ name, from, to }) => parsed(name, from) !== parsed(name, to));
+  const changes: PolicyChange[] =
+    fields.length === 0 ? [] : [{ kind: "cluster", name: "", action: "update", fields }];
+  return context.emit({ ...record, dryRun: true, changes }, () =>
+    dryRunText(context.colours, changes),
+  );
+}
+
+/** Uses only requests that every release with cluster settings serves. */
+async function currentSettings({ client: { admin } }: Context): Promise<SettingTexts> {
+  const [cluster, regions] = await Promise.all([admin.cluster(), admin.regions()]);
+  return {
+    ...clusterSettingTexts({ ...cluster, ...regions }),
+    lost_region: regions.lostRegion || "none",
+  };
+}

@@ -1,0 +1,117 @@
+// The backend of the console's key browser: searches, shows, deletes and invalidates items. The
+// routes check the user's roles first.
+
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { emptyBytes } from "../../base/bytes.js";
+import { after, type Instant } from "../../base/time.js";
+import { CacheError } from "../../model/cache-error.js";
+import { limits } from "../../model/limits.js";
+import type { Clock } from "../../ports/clock.js";
+import { headBytes, kindOf } from "../../redis/types/collections.js";
+import { cursorEnd, type KeyScanRequest, type ScannedKeys } from "../../service/key-scan.js";
+import type { CacheBackend } from "../grpc/cache-handlers.js";
+import { keyField, refusal } from "../grpc/request-fields.js";
+import type { ItemInspector } from "../resp/item-inspector.js";
+import type { ItemAction, ItemView, KeysView } from "./view.js";
+import { displayText, keyText } from "./views.js";
+
+export type KeyBrowserParts = Pick<CacheBackend, "cache" | "invalidations" | "keys"> & {
+  readonly inspector: ItemInspector;
+};
+
+const pageKeys = 100;
+/** A search for a rare prefix returns what it has after this time, with a cursor. */
+const searchMs = 2000;
+const elementsMax = 100;
+const valueBytesMax = 64 * 1024;
+const elementBytesMax = 1024;
+
+export class KeyBrowser {
+  readonly #parts: KeyBrowserParts;
+  readonly #clock: Clock;
+
+  constructor(parts: KeyBrowserParts, clock: Clock) {
+    this.#parts = parts;
+    this.#clock = clock;
+  }
+
+  async search(query: Pick<KeyScanRequest, "namespace" | "prefix" | "cursor">): Promise<KeysView> {
+    let { cursor } = query;
+    // The upper half belongs to the source server of an import.
+    if (!Number.isInteger(cursor) || cursor < 0 || cursor >= 2 * cursorEnd) {
+      throw refusal("invalid cursor; start the search again");
+    }
+    const until = after(this.#clock.now(), searchMs);
+    const keys: KeysView["keys"][number][] = [];
+    for (let count = pageKeys; ; count = Math.min(2 * count, limits.scanKeysMax)) {
+      const request = { ...query, cursor, count, pattern: emptyBytes, headBytes };
+      const page = await new Promise<ScannedKeys | CacheError>((resolve) => {
+        this.#parts.keys.scan(request, this.#deadline(), resolve);
+      });
+      if (page instanceof CacheError) throw page;
+      for (const { key, head } of page.entries) {
+        keys.push({
+          id: Buffer.from(key).toString("base64"),
+          text: keyText(key),
+          type: kindOf(head),
+        });
+      }
+      cursor = page.cursor;
+      if (cursor === 0 || keys.length >= pageKeys || this.#clock.now() > until)
+        return { keys, cursor };
+      // Local shards respond synchronously, and heartbeats must not wait for the search.
+      await nextTurn();
+    }
+  }
+
+  async item({
+    namespace,
+    id,
+  }: {
+    readonly namespace: string;
+    readonly id: string;
+  }): Promise<ItemView> {
+    const query = { namespace, key: keyOf(id), elementsMax };
+    const item = await this.#parts.inspector.describe(query, this.#deadline());
+    return {
+      ...item,
+      ttlMs: item.ttlMs ?? null,
+      value: displayText(item.value, valueBytesMax),
+      elements: item.elements.map((parts) => parts.map((one) => displayText(one, elementBytesMax))),
+    };
+  }
+
+  /** @throws {CacheError} INVALID_ARGUMENT if the key is malformed */
+  act(
+    { kind, namespace, target }: ItemAction,
+    respond: (error: CacheError | undefined) => void,
+  ): void {
+    const { cache, invalidations } = this.#parts;
+    const deadline = this.#deadline();
+    if (kind === "delete-key") {
+      const request = { kind: "delete", namespace, key: keyOf(target), soft: false } as const;
+      cache.execute(request, { deadline, mayForward: true, epoch: 0 }, (executed) => {
+        respond(executed.ok ? undefined : executed.error);
+      });
+      return;
+    }
+    const [keys, tags] = kind === "invalidate-key" ? [[keyOf(target)], []] : [[], [target]];
+    const options = { wholeNamespace: false, soft: false, wait: "IN_SYNC", deadline } as const;
+    invalidations.invalidate({ namespace, keys, tags, ...options }, (result) => {
+      if (!result.ok) respond(result.error);
+      else if (result.receipt.complete) respond(undefined);
+      else respond(new CacheError("INDETERMINATE", "some shards did not confirm; try again"));
+    });
+  }
+
+  #deadline(): Instant {
+    return after(this.#clock.now(), limits.defaultDeadlineMs);
+  }
+}
+
+function keyOf(id: string): Uint8Array {
+  const key = Buffer.from(id, "base64");
+  // The decoder skips invalid characters, which would select a different key.
+  if (key.toString("base64") !== id) throw refusal("the key must be encoded in base64");
+  return keyField(key);
+}

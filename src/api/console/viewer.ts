@@ -1,0 +1,34 @@
+// What the user of a console page may see and do.
+
+import type { AccessGuard, Caller } from "../admission/guard.js";
+
+/** The user of a page, with the present rights. */
+export type Viewer = {
+  /** The user's name, for the history; undefined = nobody in particular. */
+  readonly name: string | undefined;
+  readonly mayOperate: boolean;
+  /** Whether no namespace is hidden from it. */
+  readonly seesAll: boolean;
+  readonly readsAll: boolean;
+  sees(namespace: string): boolean;
+  reads(namespace: string): boolean;
+  writes(namespace: string): boolean;
+  mayChange(namespace: string): boolean;
+};
+
+/** @throws {CacheError} if the caller may see nothing */
+export function viewerOf(caller: Caller, guard: AccessGuard): Viewer {
+  const refusal = guard.mayDo(caller, "see");
+  if (refusal !== undefined) throw refusal;
+  const [seen, read] = [guard.view(caller, "see"), guard.view(caller, "read")];
+  return {
+    name: caller.name,
+    mayOperate: guard.mayDo(caller, "operate") === undefined,
+    seesAll: seen === undefined,
+    sees: (namespace) => seen?.has(namespace) ?? true,
+    reads: (namespace) => read?.has(namespace) ?? true,
+    readsAll: read === undefined,
+    writes: (namespace) => guard.mayDo(caller, "write", namespace) === undefined,
+    mayChange: (namespace) => guard.mayDo(caller, "operate", namespace) === undefined,
+  };
+}

@@ -1,0 +1,73 @@
+// The console's Clients page: the slow log and the Redis connections of all nodes.
+
+import { useCallback } from "preact/hooks";
+import type { ClientsView } from "../api/console/view.js";
+import { durationText, latencyText, plural, whenText } from "./format.js";
+import type { Query } from "./link.js";
+import { usePolled } from "./polled.js";
+import { TextTable } from "./text-table.js";
+
+const refreshMs = 3000;
+
+export function ClientsPage({ query }: { readonly query: Query }) {
+  const load = useCallback(() => query<ClientsView>("clients", {}), [query]);
+  const view = usePolled(load, refreshMs);
+  if (typeof view !== "object") return <p class="quiet">{view ?? "Loading…"}</p>;
+  const { clients, clientCount, slow, silentNodes } = view;
+  return (
+    <>
+      {silentNodes.length > 0 && <p class="bad">No data from {silentNodes.join(", ")}.</p>}
+      <section class="card" aria-labelledby="slow">
+        <h2 id="slow">Slow log</h2>
+        <p class="quiet">
+          {slow.length === 0 ? "No" : "These"} Redis commands took longer than{" "}
+          <code>slowlog-log-slower-than</code> in the namespaces that you may read.
+        </p>
+        {slow.length > 0 && (
+          <TextTable
+            heads={["Command", "Duration", "Time", "Namespace", "Client", "Node"]}
+            rows={slow.map((one) => [
+              one.command,
+              latencyText(one.us / 1000),
+              whenText(one.time * 1000),
+              one.namespace,
+              one.client,
+              one.node,
+            ])}
+          />
+        )}
+      </section>
+      <section class="card" aria-labelledby="clients">
+        <h2 id="clients">Redis clients</h2>
+        <p class="quiet">
+          {plural(clientCount, "connection")}
+          {clients.length < clientCount && `; showing ${clients.length}`}.
+        </p>
+        {clients.length > 0 && (
+          <TextTable
+            heads={[
+              "Address",
+              "Name",
+              "User",
+              "Namespace",
+              "Library",
+              "Age",
+              "Last command",
+              "Node",
+            ]}
+            rows={clients.map((one) => [
+              one.address,
+              one.name,
+              one.user,
+              one.namespace,
+              one.library,
+              durationText(one.ageMs),
+              one.command,
+              one.node,
+            ])}
+          />
+        )}
+      </section>
+    </>
+  );
+}

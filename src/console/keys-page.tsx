@@ -1,0 +1,129 @@
+// The console's Keys page: searches a namespace by prefix, and shows the selected item.
+
+import { useEffect, useState } from "preact/hooks";
+import type { KeysView, KeyView, NamespaceView, ShardView } from "../api/console/view.js";
+import type { Question } from "./confirm.js";
+import { plural } from "./format.js";
+import { ItemDetail } from "./item-detail.js";
+import type { Query } from "./link.js";
+
+type KeysPageProps = {
+  readonly namespaces: readonly NamespaceView[];
+  readonly shards: readonly ShardView[];
+  readonly query: Query;
+  readonly ask: (question: Question) => void;
+};
+
+/** The page to fetch, and the keys of the pages before it. */
+type Search = KeysView & { readonly prefix: string };
+
+export function KeysPage({ namespaces, ...props }: KeysPageProps) {
+  const [name, setName] = useState("default");
+  const readable = namespaces.filter(({ mayRead }) => mayRead);
+  const namespace = readable.find((one) => one.name === name) ?? readable[0];
+  if (namespace === undefined) return <p class="quiet">Browsing keys requires the reader role.</p>;
+  return (
+    <>
+      <label>
+        Namespace{" "}
+        <select value={namespace.name} onChange={(event) => setName(event.currentTarget.value)}>
+          {readable.map((one) => (
+            <option key={one.name}>{one.name}</option>
+          ))}
+        </select>
+      </label>
+      <Browser key={namespace.name} {...props} namespace={namespace} />
+    </>
+  );
+}
+
+function Browser(props: Omit<KeysPageProps, "namespaces"> & { readonly namespace: NamespaceView }) {
+  const [typed, setTyped] = useState("");
+  const [search, setSearch] = useState<Search>({ prefix: "", cursor: 0, keys: [] });
+  const [selected, setSelected] = useState<KeyView>();
+  const result = useKeys(props.query, props.namespace.name, search);
+  const { keys } = typeof result === "object" ? result : search;
+  const restart = (prefix: string): void => {
+    setSelected(undefined);
+    setSearch({ prefix, cursor: 0, keys: [] });
+  };
+  const onKeyDown = ({ key }: KeyboardEvent) => key === "Enter" && restart(typed);
+  return (
+    <div class="halves browser">
+      <section class="card" aria-labelledby="keys">
+        <h2 id="keys">Keys</h2>
+        <div class="key-search">
+          <input
+            type="search"
+            aria-label="Key prefix"
+            placeholder="Key prefix"
+            value={typed}
+            onInput={(event) => setTyped(event.currentTarget.value)}
+            onKeyDown={onKeyDown}
+          />
+          <button type="button" onClick={() => restart(typed)}>
+            Search
+          </button>
+        </div>
+        <ul class="keys">
+          {keys.map((one) => (
+            <li key={one.id}>
+              <button
+                type="button"
+                aria-pressed={one.id === selected?.id}
+                onClick={() => setSelected({ ...one })}
+              >
+                <code>{one.text}</code> <small>{one.type}</small>
+              </button>
+            </li>
+          ))}
+        </ul>
+        <p class="quiet" role="status">
+          {typeof result === "object" ? plural(keys.length, "key") : (result ?? "Searching…")}
+          {typeof result === "object" && result.cursor !== 0 && (
+            <>
+              {" "}
+              so far{" "}
+              <button type="button" onClick={() => setSearch({ ...search, ...result })}>
+                Load more
+              </button>
+            </>
+          )}
+        </p>
+      </section>
+      {selected && (
+        <ItemDetail
+          key={selected.id}
+          {...props}
+          entry={selected}
+          onRemoved={() => restart(search.prefix)}
+        />
+      )}
+    </div>
+  );
+}
+
+/** All keys found so far, an error message, or undefined while a page is loading. */
+function useKeys(query: Query, namespace: string, search: Search): KeysView | string | undefined {
+  const [result, setResult] = useState<KeysView | string>();
+  useEffect(() => {
+    let isWanted = true;
+    setResult(undefined);
+    const params = { namespace, prefix: search.prefix, cursor: String(search.cursor) };
+    void query<KeysView>("keys", params).then((page) => {
+      if (isWanted) setResult(typeof page === "string" ? page : merged(search.keys, page));
+    });
+    return () => {
+      isWanted = false;
+    };
+  }, [query, namespace, search]);
+  return result;
+}
+
+const collator = new Intl.Collator(undefined, { numeric: true });
+
+/** A scan has no order, and may repeat keys during resharding. */
+function merged(earlier: readonly KeyView[], { keys, cursor }: KeysView): KeysView {
+  const byId = new Map([...earlier, ...keys].map((one) => [one.id, one]));
+  return { keys: [...byId.values()].sort((a, b) => collator.compare(a.text, b.text)), cursor };
+}

@@ -1,0 +1,33 @@
+// A table of plain text. On a narrow screen, each row becomes a labelled block.
+
+type TextTableProps = {
+  readonly heads: readonly string[];
+  readonly rows: readonly (readonly string[])[];
+};
+
+export function TextTable({ heads, rows }: TextTableProps) {
+  return (
+    <div class="table">
+      <table class="rows texts">
+        <thead>
+          <tr>
+            {heads.map((head) => (
+              <th key={head}>{head}</th>
+            ))}
+          </tr>
+        </thead>
+        <tbody>
+          {[...rows.entries()].map(([position, row]) => (
+            <tr key={position}>
+              {heads.map((head, at) => (
+                <td key={head} data-name={head}>
+                  {row[at]}
+                </td>
+              ))}
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </div>
+  );
+}

@@ -1,0 +1,126 @@
+// The key browser, slow log and client list in a real browser. Two secure nodes serve the console
+// under a sub-path of nginx, with nginx's default settings.
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { existsSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type { Browser, Page } from "playwright-core";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { build } from "../built-programs.js";
+import { eventually } from "../eventually.js";
+import { databases, type SharedCluster, startSharedCluster } from "../security/shared-cluster.js";
+import { freePort } from "../support/port-block.js";
+import { noBrowser, openBrowser } from "./browser.js";
+
+const nginx = "/usr/sbin/nginx";
+const missing = noBrowser ?? (existsSync(nginx) ? undefined : "no nginx (apt-get install nginx)");
+if (missing !== undefined) process.stderr.write(`console: skipped, ${missing}\n`);
+
+async function startProxy({ first }: SharedCluster) {
+  const [port, { folder }] = [await freePort(), first.authority];
+  const paths = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map(
+    (name) => `${name}_temp_path ${folder}/${name};`,
+  );
+  const config = `daemon off; master_process off; pid ${folder}/pid; events {}
+    http { access_log off; ${paths.join(" ")} server { listen 127.0.0.1:${port};
+      location /ops/cache/ { proxy_pass https://${first.node.httpAddress}/;
+        proxy_ssl_protocols TLSv1.2 TLSv1.3; } } }`;
+  writeFileSync(join(folder, "nginx.conf"), config);
+  const child = spawn(nginx, ["-p", folder, "-c", "nginx.conf", "-e", "stderr"], {
+    stdio: "ignore",
+  });
+  const closed = once(child, "close");
+  return { url: `http://127.0.0.1:${port}/ops/cache/`, stop: () => child.kill() && closed };
+}
+
+describe.skipIf(missing !== undefined)("the console behind a reverse proxy", () => {
+  const markup = "<img src=x onerror=alert(1)>";
+  let cluster: SharedCluster;
+  let proxy: Awaited<ReturnType<typeof startProxy>>;
+  let browser: Browser;
+
+  beforeAll(async () => {
+    build();
+    cluster = await startSharedCluster();
+    proxy = await startProxy(cluster);
+    browser = await openBrowser();
+    await eventually(async () => expect((await fetch(`${proxy.url}livez`)).status).toBe(200));
+  });
+
+  afterAll(async () => {
+    await browser?.close();
+    await proxy?.stop();
+    await cluster?.[Symbol.asyncDispose]();
+  });
+
+  async function openAs(role: string, name: string): Promise<Page> {
+    const token = await cluster.user(`${role}-${name}`, [`${role} shop`]);
+    const page = await browser.newPage({ viewport: { width: 360, height: 800 } });
+    page.setDefaultTimeout(120_000);
+    // The nodes share this process. If it stalls, the page must not try to leave the proxy.
+    await page.addInitScript("performance.now = () => 0");
+    await page.goto(`${proxy.url}#${name}`);
+    await page.getByLabel("Token").fill(token);
+    await page.getByRole("button", { name: "Sign in" }).click();
+    return page;
+  }
+
+  async function select(page: Page, key: string): Promise<string | null> {
+    await page.getByRole("listitem").getByText(key, { exact: true }).click();
+    const item = page.getByRole("region", { name: "Item" }).filter({ hasText: key });
+    await item.getByText("Replicas").waitFor();
+    expect(await page.evaluate("document.documentElement.scrollWidth")).toBe(360);
+    return item.textContent();
+  }
+
+  it("lets a writer search, inspect, delete and invalidate, and shows values as text", async () => {
+    const shop = cluster.first.admin.namespace("shop");
+    const binary = Buffer.concat([Buffer.from("u:"), Buffer.alloc(30_000, 0xff)]);
+    await shop.set(`u:${markup}`, markup, { ttl: "20h", tags: ["<b>people</b>"] });
+    await shop.set("other", "x", { tags: ["<b>people</b>"] });
+    for (const key of [binary, "untouched"]) await shop.set(key, "x");
+    await (await cluster.redis(cluster.root, databases.shop)).call("HSET", "u:1", "name", markup);
+    await using page = await openAs("writer", "keys");
+    await page.getByLabel("Key prefix").fill("u:");
+    await page.keyboard.press("Enter");
+    await page.getByText("3 keys").waitFor();
+    const remove = async (button: string, remaining: string): Promise<void> => {
+      expect(await page.locator("img").count()).toBe(0);
+      await page.getByRole("button", { name: button }).click();
+      await page
+        .getByRole("dialog")
+        .getByRole("button", { name: /Delete|Invalidate/ })
+        .click();
+      await page.getByText(remaining).waitFor();
+    };
+    expect(await select(page, "u:1")).toMatch(/hash.*1 element.*n\d \(primary\).*name<img/s);
+    await remove("Delete…", "2 keys");
+    expect(await select(page, `u:${markup}`)).toMatch(/string.*\d h.*<b>people<\/b>.*<img/s);
+    await remove("Invalidate tag", "1 key");
+    await select(page, `0x${binary.toString("hex", 0, 100)}…`);
+    await remove("Invalidate…", "0 keys");
+    expect((await shop.getMany(["other", "untouched"])).map(Boolean)).toEqual([false, true]);
+  });
+
+  it("shows a reader only its namespace, without actions, and its budget as capacity", async () => {
+    await cluster.first.admin.namespace("shop").set("visible", "x");
+    await using page = await openAs("reader", "keys");
+    expect(await select(page, "visible")).not.toMatch(/Delete|Invalidate/);
+    expect(await page.getByRole("option").allTextContents()).toEqual(["shop"]);
+    await page.getByRole("link", { name: "Cluster" }).click();
+    await page.getByText("Memory used, of 16 MB").waitFor();
+  });
+
+  it("lists another node's clients and slow commands, but not another team's", async () => {
+    for (const [team, database] of Object.entries(databases)) {
+      const client = await cluster.redis(cluster.root, database, "second");
+      await client.call("CONFIG", "SET", "slowlog-log-slower-than", 0);
+      await client.call("CLIENT", "SETNAME", `worker-of-${team}`);
+      await client.call("HGET", `key-of-${team}`, markup);
+    }
+    await using page = await openAs("reader", "clients");
+    await page.getByText(`HGET key-of-shop ${markup}`).waitFor();
+    await page.getByRole("region", { name: "Redis clients" }).getByText("worker-of-shop").waitFor();
+    expect(await page.textContent("body")).not.toContain("-of-pay");
+  });
+});
