@@ -116,7 +116,7 @@ function availabilityLines({ availability }: Totals): string[] {
     samples.length === 0 ? [] : [`  ${label.padEnd(32)}${quantilesText(quantilesOf(samples))}`];
   return [
     "",
-    "Time until a shard served its clients again:",
+    "How long requests waited for a new primary (near 0 if the shard was idle meanwhile):",
     ...row("failover, one crash, 1 s lease", crashFailoverMs),
     ...row("failover, any faults", failoverMs),
     ...row("planned failover, any faults", handOverMs),

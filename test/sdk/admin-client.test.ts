@@ -20,11 +20,6 @@ afterEach(async () => {
   await cluster[Symbol.asyncDispose]();
 });
 
-it("names a setting whose value has the wrong type", async () => {
-  const created = client.admin.createNamespace("x", { min_in_sync: [2] as never });
-  await expect(created).rejects.toThrow("min_in_sync must be a string, a number or a boolean");
-});
-
 describe("a question", () => {
   it("is answered by any node, with the first hung and the second dead", async () => {
     cluster.node("n1").hung = true;

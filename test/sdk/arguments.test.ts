@@ -151,8 +151,8 @@ it("refuses operators' arguments that would arrive as something else", async () 
   await expect(admin.splitShard({ shard: 1.5 })).rejects.toThrow(/^shard cannot be 1.5/);
   await expect(admin.shards([2 ** 40])).rejects.toThrow(/^ids cannot be \[1099511627776\]/);
   await expect(admin.createNamespace(half, {})).rejects.toThrow(/^name is malformed text/);
-  const number = { max_bytes: 64 } as unknown as Record<string, string>;
-  await expect(admin.createNamespace("a", number)).rejects.toThrow(/^config cannot be/);
+  const list = { min_in_sync: [2] as never };
+  await expect(admin.createNamespace("a", list)).rejects.toThrow(/^min_in_sync must be a string/);
   expect(calls()).toBe(before);
 });
 
