@@ -87,7 +87,7 @@ describe("a proxy", () => {
   it("has its port where the run was told to take them", async () => {
     using moved = await ReservedPorts.reserve(3, 14_000);
     expect(moved.base).toBeGreaterThanOrEqual(14_000);
-    expect(Math.max(moved.clientLink(2), moved.http(2))).toBeLessThan(15_000);
+    expect(Math.max(moved.clientLink(2), moved.node(2) + 100)).toBeLessThan(15_000);
   });
 
   async function open(): Promise<Socket> {

@@ -1,11 +1,8 @@
 // A cluster of real node processes on this machine, as `npm start` runs them, with what a benchmark
 // needs beside: nodes that can be killed, ended and started again one by one.
 
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { firstShardsFor } from "../../src/model/first-shards.js";
 import {
   type CacheClient,
   CacheError,
@@ -13,16 +10,11 @@ import {
   connect,
   type SecurityOptions,
 } from "../../src/sdk/index.js";
-import {
-  type ClusterWish,
-  type PlannedNode,
-  planCluster,
-  prepareCluster,
-} from "../../src/server/local/cluster-plan.js";
-import { credentialsFolder } from "../../src/server/local/credential-paths.js";
+import { credentialsFolder, tlsPathsOf } from "../../src/server/local/credential-paths.js";
 import { prepareCredentials } from "../../src/server/local/local-credentials.js";
-import { removeOnExit } from "./command-line.js";
-import { NodeProgram } from "./node-program.js";
+import { untilHealthy, untilStatus } from "./cluster-health.js";
+import { ClusterLauncher } from "./cluster-launcher.js";
+import type { NodeProgram } from "./node-program.js";
 
 /** The cluster to start. */
 export type BenchClusterOptions = {
@@ -43,84 +35,48 @@ export type BenchClusterOptions = {
 /** Milliseconds until a cluster must be whole, on a machine that is busy with other things. */
 const wholeMsMax = 180_000;
 const lookMs = 25;
-/** Milliseconds in which a leader begins what it was waiting to begin. */
-const calmMs = 300;
-/** Milliseconds that nodes get to stop before they are killed. */
-const stopMsMax = 5000;
 
 /** A running cluster and a client of it. */
 export class BenchCluster implements AsyncDisposable {
   readonly client: CacheClient;
   readonly addresses: readonly string[];
-  readonly #data: string;
-  readonly #programs: Map<string, NodeProgram>;
-  readonly #basePort: number;
+  readonly #launcher: ClusterLauncher;
 
-  private constructor(
-    { data, basePort }: { readonly data: string; readonly basePort: number },
-    client: CacheClient,
-    programs: readonly NodeProgram[],
-  ) {
-    this.#data = data;
-    this.#basePort = basePort;
+  private constructor(launcher: ClusterLauncher, client: CacheClient) {
+    this.#launcher = launcher;
     this.client = client;
-    this.#programs = new Map(programs.map((program) => [program.id, program]));
-    this.addresses = programs.map((program) => program.address);
+    this.addresses = launcher.addresses;
   }
 
-  /** Starts a cluster and waits until it is whole. */
+  /** Starts a cluster and waits until it is healthy. */
   static async start(options: BenchClusterOptions): Promise<BenchCluster> {
-    const { nodes, basePort, leaseMs, zones = [], memory = "256mb" } = options;
-    const { shards = firstShardsFor(options.nodes), secure = false } = options;
-    const data = mkdtempSync(join(tmpdir(), "holdfast-bench-"));
-    removeOnExit(data);
-    zones.forEach((zone, at) => {
-      mkdirSync(join(data, `n${at + 1}`));
-      writeFileSync(join(data, `n${at + 1}`, "config.json"), JSON.stringify({ zone }));
+    const { nodes, basePort, leaseMs, zones = [], memory = "256mb", shards, secure } = options;
+    const launcher = new ClusterLauncher({ nodes, basePort });
+    const { data } = launcher;
+    await launcher.configure(({ directory, doors }, at) => {
+      const { cert: tlsCert, key: tlsKey, ca: tlsCa } = tlsPathsOf(data, directory);
+      const tls = secure && { tlsCert, tlsKey, tlsCa };
+      // The Redis Cluster ports are left to the servers that benchmarks compare with.
+      return { leaseMs, memory, shards, zone: zones[at], redisProxy: doors?.redisProxy, ...tls };
     });
-    const wish = { nodes, shards, data, basePort, memory, leaseMs, secure };
-    const planned = planNodes(wish);
-    await prepareCluster(wish, planned);
-    if (secure) await prepareCredentials(data, planned);
-    const programs = planned.map((node) => new NodeProgram(node));
-    for (const program of programs) program.start();
-    const addresses = programs.map((program) => program.address);
-    const client = await connectTo(addresses, secure ? adminOf(data) : {});
-    const cluster = new BenchCluster({ data, basePort }, client, programs);
+    if (secure) await prepareCredentials(data, launcher.planned);
+    launcher.start();
+    const client = await connectTo(launcher.addresses, secure ? adminOf(data) : {});
+    const cluster = new BenchCluster(launcher, client);
     await cluster.untilWhole();
     return cluster;
   }
 
-  /** Starts a node that joins by the first one's address, and waits until it is a member. */
+  /** Starts another node, and waits until it is a member. */
   async join(id: string): Promise<void> {
-    const nodes = Number(id.slice(1));
-    const wish = { nodes, data: this.#data, basePort: this.#basePort };
-    const more = { shards: undefined, memory: undefined, leaseMs: undefined };
-    const planned = planNodes({ ...wish, ...more }).find((node) => node.id === id);
-    if (planned === undefined) throw new Error(`${id} is no name of a node`);
-    const { directory, address, httpAddress } = planned;
-    mkdirSync(directory);
-    const location = { data: directory, listen: address, http: httpAddress };
-    const config = { id, ...location, memory: "256mb", join: this.addresses[0] };
-    writeFileSync(planned.config, JSON.stringify({ ...config, log: join(directory, "node.log") }));
-    const program = new NodeProgram(planned);
-    this.#programs.set(id, program);
-    program.start();
-    await this.#until(`has ${id}`, ({ nodes: members }) => {
-      return members.some((node) => node.id === id && node.pid === program.pid);
-    });
+    const { pid } = this.#launcher.join(id);
+    await untilStatus(this.client, `has ${id}`, ({ nodes }) =>
+      nodes.some((node) => node.id === id && node.pid === pid),
+    );
   }
 
-  /** The cluster at one glance. */
-  #status(): Promise<ClusterStatus> {
-    return this.client.admin.status();
-  }
-
-  /** The node's process. */
   program(id: string): NodeProgram {
-    const program = this.#programs.get(id);
-    if (program === undefined) throw new Error(`there is no node ${id}`);
-    return program;
+    return this.#launcher.program(id);
   }
 
   /** The environment of a program that uses a secure cluster. */
@@ -130,38 +86,17 @@ export class BenchCluster implements AsyncDisposable {
       () => true,
       () => users.newToken("admin"),
     );
-    const ca = join(credentialsFolder(this.#data), "ca.pem");
+    const ca = join(credentialsFolder(this.#launcher.data), "ca.pem");
     return { HOLDFAST_CA: ca, HOLDFAST_TOKEN: token };
   }
 
   /** The node's data directory. */
   folderOf(id: string): string {
-    return join(this.#data, id);
+    return join(this.#launcher.data, id);
   }
 
-  /** Waits until it has been whole for a moment: a node that came back is then given shards. */
-  async untilWhole(): Promise<ClusterStatus> {
-    let since: number | undefined;
-    return this.#until("is whole", async (status) => {
-      const isWhole = await this.#isWhole(status);
-      since = isWhole ? (since ?? performance.now()) : undefined;
-      return since !== undefined && performance.now() - since >= calmMs;
-    });
-  }
-
-  /** Whether every process is a member, every shard serves, none lacks a copy and none is moved. */
-  async #isWhole({ leader, nodes, shards }: ClusterStatus): Promise<boolean> {
-    const pids = new Map(nodes.map((node) => [node.id, node.pid]));
-    for (const [id, program] of this.#programs) if (pids.get(id) !== program.pid) return false;
-    if (leader === null || nodes.some((node) => node.state !== "ACTIVE")) return false;
-    const isAlone = nodes.length === 1;
-    if (
-      shards.total === 0 ||
-      shards.serving < shards.total ||
-      (!isAlone && shards.underReplicated > 0)
-    )
-      return false;
-    return (await this.client.admin.operations()).length === 0;
+  untilWhole(): Promise<ClusterStatus> {
+    return untilHealthy(this.client, this.#launcher.programs);
   }
 
   /** The shards that a node leads by its record. */
@@ -210,35 +145,8 @@ export class BenchCluster implements AsyncDisposable {
   /** Stops everything and removes the data. */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.client.close();
-    await Promise.all([...this.#programs.values()].map((program) => program.stop(stopMsMax)));
-    rmSync(this.#data, { recursive: true, force: true });
+    await this.#launcher[Symbol.asyncDispose]();
   }
-
-  async #until(
-    what: string,
-    holds: (status: ClusterStatus) => boolean | Promise<boolean>,
-  ): Promise<ClusterStatus> {
-    const deadline = performance.now() + wholeMsMax;
-    let seen = "no answer";
-    while (performance.now() < deadline) {
-      const status = await this.#status().catch(() => undefined);
-      if (status !== undefined && (await holds(status))) return status;
-      if (status !== undefined) seen = JSON.stringify({ ...status, clusterId: undefined });
-      await delay(lookMs);
-    }
-    throw new Error(`no cluster that ${what} within ${wholeMsMax} ms, but ${seen}`);
-  }
-}
-
-/**
- * Plans the nodes without their doors for clients of Redis Cluster. Peers of the benchmarks have
- * these ports. Proxy ports stay.
- */
-function planNodes(wish: ClusterWish): PlannedNode[] {
-  return planCluster(wish).map((node) => {
-    const { redisProxy = "none" } = node.doors ?? {};
-    return { ...node, doors: { redis: "none", redisProxy } };
-  });
 }
 
 /** The administrator by certificate. */

@@ -1,71 +1,83 @@
-// One node's process under a benchmark: started from dist/ as in production, ended in every way a
-// process can end, and started again. It stops by itself when the benchmark is gone.
+// One node's process, started from dist/ as in production. It can be stopped in every way and
+// started again, and it exits by itself when its parent is gone.
 
 import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, existsSync, openSync } from "node:fs";
 import { join } from "node:path";
 import type { PlannedNode } from "../../src/server/local/cluster-plan.js";
-import { home } from "./machine.js";
 
-/** A node that can be started again and again. */
+/** @param build a directory that contains dist/ */
+export function mainModuleOf(build: string): string {
+  const path = join(build, "dist/src/server/main.js");
+  if (!existsSync(path)) throw new Error(`${build}/dist is missing: node scripts/prepare.mjs`);
+  return path;
+}
+
 export class NodeProgram {
-  readonly #planned: PlannedNode;
+  readonly planned: PlannedNode;
+  /** Called with the signal or exit code whenever the process exits. */
+  onExit: (how: string) => void = () => undefined;
+  readonly #build: string;
   #child: ChildProcess | undefined;
 
-  constructor(planned: PlannedNode) {
-    this.#planned = planned;
+  constructor(planned: PlannedNode, build: string) {
+    this.planned = planned;
+    this.#build = build;
   }
 
   get id(): string {
-    return this.#planned.id;
+    return this.planned.id;
   }
 
   get address(): string {
-    return this.#planned.address;
+    return this.planned.address;
   }
 
-  /** Of the process that runs now. */
+  /** undefined = it is not running. */
   get pid(): number | undefined {
     return this.#child?.pid;
   }
 
   /**
-   * Starts it; it must not run.
-   * @param build the folder with the dist/ to run. Default: this checkout
-   * @param flags beside that of its configuration
+   * Starts the process, which must not be running.
+   * @param build default: the one that the cluster was created with
    */
-  start(build = home, flags: readonly string[] = []): void {
-    const mainModule = join(build, "dist/src/server/main.js");
-    if (!existsSync(mainModule))
-      throw new Error(`${build}/dist is missing: node scripts/prepare.mjs`);
-    const output = openSync(join(this.#planned.directory, "node.out"), "a");
-    this.#child = fork(mainModule, ["--config", this.#planned.config, ...flags], {
+  start(build = this.#build, flags: readonly string[] = []): void {
+    const output = openSync(join(this.planned.directory, "node.out"), "a");
+    const child = fork(mainModuleOf(build), ["--config", this.planned.config, ...flags], {
       execArgv: [],
       stdio: ["ignore", output, output, "ipc"],
     });
     closeSync(output);
+    this.#child = child;
+    child.once("exit", (code, signal) => {
+      if (this.#child !== child) return;
+      this.#child = undefined;
+      this.onExit(signal ?? `exit code ${code}`);
+    });
   }
 
-  /** Ends it by force; returns at once. */
+  /** Returns false if it is not running. */
+  signal(signal: NodeJS.Signals): boolean {
+    return this.#child?.kill(signal) ?? false;
+  }
+
   kill(): void {
-    this.#child?.kill("SIGKILL");
+    this.signal("SIGKILL");
   }
 
-  /** Asks it to leave after handing over. */
+  /** Begins a graceful shutdown with a handover. */
   terminate(): void {
-    this.#child?.kill("SIGTERM");
+    this.signal("SIGTERM");
   }
 
-  /** Resolves when the process is gone. */
-  async ended(): Promise<void> {
-    const child = this.#child;
-    if (child === undefined) return;
-    if (child.exitCode === null && child.signalCode === null) await once(child, "exit");
-    this.#child = undefined;
+  /** Resolves when the process has exited. Rejects after `msMax`. */
+  async ended(msMax = 300_000): Promise<void> {
+    if (this.#child) await once(this.#child, "exit", { signal: AbortSignal.timeout(msMax) });
   }
 
-  /** Stops it with the whole cluster, by force after so many milliseconds. */
+  /** Stops it as part of the whole cluster, without a handover, and kills it after `msMax`. */
   async stop(msMax: number): Promise<void> {
     const force = setTimeout(() => this.kill(), msMax);
     if (this.#child?.connected) this.#child.send({ kind: "stop" }, () => undefined);

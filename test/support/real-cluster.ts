@@ -1,5 +1,5 @@
-// A cluster as a person starts it: the starter and its node processes from dist/, with the means
-// to kill, stop, wake and start single nodes, and to wait until all of it is whole again.
+// A cluster that the product's own launcher runs, so that tests also cover `npm start` and its
+// output. Single nodes can be signalled, restarted and added.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -7,12 +7,8 @@ import { afterAll, beforeAll, expect } from "vitest";
 import { type CacheClient, type ClusterStatus, connect } from "../../src/sdk/index.js";
 import { build, endOf, launch, programs, type Said } from "../built-programs.js";
 import { eventually } from "../eventually.js";
+import { untilHealthy } from "./cluster-health.js";
 import { PortBlock } from "./port-block.js";
-
-/** How long the control plane must have changed nothing to be at rest; a leader looks oftener. */
-const restMs = 300;
-/** How often a cluster is asked whether it is whole: it has to become so meanwhile. */
-const askMs = 50;
 
 /** The options that a cluster is started with. */
 export type ClusterOptions = {
@@ -100,25 +96,7 @@ export class RealCluster implements AsyncDisposable {
   async untilWhole(): Promise<ClusterStatus> {
     const { endpoints } = this;
     this.#client ??= await eventually(() => connect({ endpoints, timeoutMs: 3000 }));
-    const { admin } = this.#client;
-    let rest = { index: -1, since: 0 };
-    const status = await eventually(async () => {
-      const seen = await admin.status();
-      const nodes = seen.nodes.filter((node) => node.pid !== null && node.state === "ACTIVE");
-      const { total, serving, underReplicated } = seen.shards;
-      const counts = { active: nodes.length, hasShards: total > 0, serving, underReplicated };
-      expect(counts, `nodes up, shards of ${total}`).toEqual({
-        active: endpoints.length,
-        hasShards: true,
-        serving: total,
-        underReplicated: endpoints.length === 1 ? total : 0,
-      });
-      expect(await admin.operations(), "operations under way").toEqual([]);
-      const { appliedIndex: index } = seen;
-      if (index !== rest.index) rest = { index, since: performance.now() };
-      expect(performance.now() - rest.since, "ms at rest").toBeGreaterThanOrEqual(restMs);
-      return seen;
-    }, askMs);
+    const status = await untilHealthy(this.#client, endpoints.length, true);
     for (const { id, pid } of status.nodes) if (pid !== null) this.#pids.set(id, pid);
     return status;
   }

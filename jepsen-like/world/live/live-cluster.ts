@@ -1,13 +1,11 @@
 // A cluster of real node processes with a proxy on every link between them, and everything that a
 // run does to it from outside.
 
-import { mkdirSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { formatStore } from "../../../src/platform/level-log-store.js";
 import type { ClusterStatus } from "../../../src/sdk/admin/admin-view.js";
 import type { ShardView } from "../../../src/sdk/map/shard-view.js";
-import type { PlannedNode } from "../../../src/server/local/cluster-plan.js";
+import { problemOf } from "../../../test/support/cluster-health.js";
+import { ClusterLauncher } from "../../../test/support/cluster-launcher.js";
 import { LiveNetwork } from "./live-network.js";
 import { LiveNode, type UnexpectedEnd } from "./live-node.js";
 import { Operator } from "./operator.js";
@@ -60,20 +58,21 @@ export class LiveCluster implements AsyncDisposable {
     const ports = await ReservedPorts.reserve(options.nodes, options.basePort);
     const ids = Array.from({ length: options.nodes }, (_, at) => `n${at + 1}`);
     const network = await LiveNetwork.open(ids, ports);
-    const planned = ids.map((id, at): PlannedNode => {
-      const folder = join(directory.data, id);
-      return {
-        id,
-        directory: folder,
-        config: join(folder, "config.json"),
-        address: `127.0.0.1:${ports.node(at)}`,
-        httpAddress: `127.0.0.1:${ports.http(at)}`,
-      };
+    const launcher = new ClusterLauncher({
+      nodes: options.nodes,
+      voters: options.nodes,
+      basePort: ports.base,
+      data: directory.data,
+      build: directory.path,
     });
-    await writeConfigs(planned, network, options);
+    const { shards, leaseMs } = options;
+    await launcher.configure(({ id }) => {
+      const proxied = { advertise: network.clientAddressOf(id), peers: network.peersOf(id) };
+      return { memory, shards, leaseMs, ...proxied };
+    });
     const unexpectedEnds: UnexpectedEnd[] = [];
     const unexpected = (end: UnexpectedEnd): void => void unexpectedEnds.push(end);
-    const nodes = planned.map((plan) => new LiveNode(plan, directory, unexpected));
+    const nodes = launcher.programs.map((program) => new LiveNode(program, directory, unexpected));
     for (const node of nodes) node.start();
     return new LiveCluster({ options, nodes, network, unexpectedEnds, directory, ports });
   }
@@ -154,17 +153,11 @@ export class LiveCluster implements AsyncDisposable {
 
   #missing(status: ClusterStatus | undefined): string | undefined {
     if (status === undefined) return "no node knows a leader";
-    for (const { id, pid } of this.nodes.values()) {
-      const seen = status.nodes.find((node) => node.id === id);
-      if (pid === undefined) return `${id} does not run`;
-      if (seen === undefined || seen.pid !== pid) return `${id} is not heard of`;
-      // A node that the leader lets rest, because its machine was busy, is part of the cluster.
-      if (seen.state !== "ACTIVE" && seen.state !== "DRAINING") return `${id} is ${seen.state}`;
-    }
-    const { total, serving, underReplicated } = status.shards;
-    if (total !== this.options.shards) return `${total} of ${this.options.shards} shards exist`;
-    if (serving !== total) return `${serving} of ${total} shards are served`;
-    return underReplicated === 0 ? undefined : `${underReplicated} shards lack a copy`;
+    // The leader drains a node whose machine was busy; it is still a member.
+    const problem = problemOf(status, [...this.nodes.values()], ["ACTIVE", "DRAINING"]);
+    const { total } = status.shards;
+    if (problem !== undefined || total === this.options.shards) return problem;
+    return `${total} of ${this.options.shards} shards exist`;
   }
 }
 
@@ -174,37 +167,5 @@ async function insist<T>(ask: () => Promise<T | undefined>): Promise<T | undefin
     const answer = await ask();
     if (answer !== undefined || asked === asksMax) return answer;
     await delay(lookMs);
-  }
-}
-
-/** Formats the stores and writes the configs: all nodes vote and reach each other by links. */
-async function writeConfigs(
-  planned: readonly PlannedNode[],
-  network: LiveNetwork,
-  { shards, leaseMs }: LiveClusterOptions,
-): Promise<void> {
-  const voters: object[] = [];
-  for (const { id, directory, address } of planned) {
-    mkdirSync(directory);
-    voters.push({ id, storeId: await formatStore(directory), address });
-  }
-  for (const { id, directory, config, address, httpAddress } of planned) {
-    const fields = {
-      id,
-      data: directory,
-      listen: address,
-      advertise: network.clientAddressOf(id),
-      http: httpAddress,
-      voters,
-      peers: network.peersOf(id),
-      memory,
-      leaseMs,
-      region: "local",
-      zone: id,
-      shards,
-      nodes: planned.length,
-      log: join(directory, "node.log"),
-    };
-    writeFileSync(config, JSON.stringify(fields));
   }
 }

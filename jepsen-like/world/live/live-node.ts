@@ -1,13 +1,10 @@
 // One real node process, started from the compiled tree as in production. It can be ended, stopped,
 // woken and restarted; its disk can be filled, damaged, taken away and put back.
 
-import { type ChildProcess, fork, spawnSync } from "node:child_process";
-import { once } from "node:events";
+import { spawnSync } from "node:child_process";
 import {
-  closeSync,
   cpSync,
   mkdirSync,
-  openSync,
   readdirSync,
   readFileSync,
   renameSync,
@@ -16,7 +13,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { basename, join } from "node:path";
-import type { PlannedNode } from "../../../src/server/local/cluster-plan.js";
+import type { NodeProgram } from "../../../test/support/node-program.js";
 import type { RunDirectory } from "./run-directory.js";
 
 /** Milliseconds within which a process that was killed must be gone. */
@@ -30,37 +27,37 @@ export type UnexpectedEnd = { readonly node: string; readonly how: string };
 
 export class LiveNode {
   readonly id: string;
-  readonly #planned: PlannedNode;
+  readonly #program: NodeProgram;
   readonly #directory: RunDirectory;
-  readonly #unexpected: (end: UnexpectedEnd) => void;
-  #child: ChildProcess | undefined;
   #mayEnd = false;
   #stopped = false;
 
   constructor(
-    planned: PlannedNode,
+    program: NodeProgram,
     directory: RunDirectory,
     unexpected: (end: UnexpectedEnd) => void,
   ) {
-    this.id = planned.id;
-    this.#planned = planned;
+    this.id = program.id;
+    this.#program = program;
     this.#directory = directory;
-    this.#unexpected = unexpected;
+    program.onExit = (how) => {
+      if (!this.#mayEnd) unexpected({ node: this.id, how });
+    };
   }
 
   /** gRPC address, "host:port", without a proxy. */
   get address(): string {
-    return this.#planned.address;
+    return this.#program.planned.address;
   }
 
   /** HTTP address, "host:port". */
   get httpAddress(): string {
-    return this.#planned.httpAddress;
+    return this.#program.planned.httpAddress;
   }
 
   /** The pid of the present process; undefined = none. */
   get pid(): number | undefined {
-    return this.#child?.pid;
+    return this.#program.pid;
   }
 
   /** Whether its process is stopped. */
@@ -70,38 +67,23 @@ export class LiveNode {
 
   /** Starts its process; none may run. */
   start(): void {
-    const output = openSync(join(this.#planned.directory, "node.out"), "a");
-    const child = fork(this.#directory.program, ["--config", this.#planned.config], {
-      execArgv: [],
-      stdio: ["ignore", output, output, "ipc"],
-    });
-    closeSync(output);
-    this.#directory.noteProcess(child.pid);
-    this.#child = child;
+    this.#program.start();
+    this.#directory.noteProcess(this.pid);
     this.#mayEnd = false;
     this.#stopped = false;
-    child.on("error", () => undefined);
-    child.once("exit", (code, signal) => {
-      if (this.#child !== child) return;
-      this.#child = undefined;
-      if (this.#mayEnd) return;
-      this.#unexpected({ node: this.id, how: `${signal ?? `exit code ${code}`}` });
-    });
   }
 
   /** Kills it; resolves when it is gone. */
   async kill(): Promise<void> {
-    const child = this.#child;
-    if (child === undefined) return;
     this.mayEnd();
-    child.kill("SIGKILL");
+    this.#program.kill();
     await this.ended(goneMsMax);
   }
 
   /** Asks it to hand over and leave; returns at once. */
   terminate(): void {
     this.mayEnd();
-    this.#child?.kill("SIGTERM");
+    this.#program.terminate();
   }
 
   /** From now on it may end by itself: a fault hit it that it need not survive. */
@@ -110,20 +92,18 @@ export class LiveNode {
   }
 
   pause(): void {
-    this.#stopped = this.#child?.kill("SIGSTOP") ?? false;
+    this.#stopped = this.#program.signal("SIGSTOP");
   }
 
   resume(): void {
     this.#stopped = false;
-    this.#child?.kill("SIGCONT");
+    this.#program.signal("SIGCONT");
   }
 
   /** Resolves to true once its process is gone, or to false after this many milliseconds. */
   async ended(msMax: number): Promise<boolean> {
-    const child = this.#child;
-    if (child === undefined || child.exitCode !== null || child.signalCode !== null) return true;
     try {
-      await once(child, "exit", { signal: AbortSignal.timeout(msMax) });
+      await this.#program.ended(msMax);
       return true;
     } catch {
       return false;
@@ -132,7 +112,7 @@ export class LiveNode {
 
   /** Starts its process if none runs, and continues a stopped one. */
   revive(): void {
-    if (this.#child === undefined) this.start();
+    if (this.pid === undefined) this.start();
     else if (this.#stopped) this.resume();
   }
 
@@ -151,28 +131,28 @@ export class LiveNode {
 
   /** Sets the disk of an ended process aside: the next one starts with an empty one. */
   takeDisk(): void {
-    const { directory } = this.#planned;
+    const { directory } = this.#program.planned;
     rmSync(`${directory}.aside`, { recursive: true, force: true });
     moveStored(directory, `${directory}.aside`);
   }
 
   /** Deletes the disk of an ended process; one that was set aside stays. */
   emptyDisk(): void {
-    const { directory } = this.#planned;
+    const { directory } = this.#program.planned;
     moveStored(directory, `${directory}.dropped`);
     rmSync(`${directory}.dropped`, { recursive: true, force: true });
   }
 
   /** Replaces the present disk by the one that was set aside. */
   putDiskBack(): void {
-    const { directory } = this.#planned;
+    const { directory } = this.#program.planned;
     this.emptyDisk();
     moveStored(`${directory}.aside`, directory);
   }
 
   /** Stores a copy of the disk, to be put back later. */
   copyDisk(): void {
-    const { directory } = this.#planned;
+    const { directory } = this.#program.planned;
     rmSync(`${directory}.aside`, { recursive: true, force: true });
     const filter = (from: string): boolean =>
       from === directory || isStored(from.slice(directory.length + 1));
@@ -184,7 +164,7 @@ export class LiveNode {
    * description, and how many bytes are missing now.
    */
   damageStore(change: (bytes: Buffer) => Buffer): { readonly what: string; readonly cut: number } {
-    const folder = join(this.#planned.directory, "raft");
+    const folder = join(this.#program.planned.directory, "raft");
     const files = readdirSync(folder).filter((name) => /^\d+\.(?:log|ldb)$/.test(name));
     // A process that started and wrote nothing since has an empty log; its tables hold the data.
     const filled = files.filter((name) => statSync(join(folder, name)).size > 0);
@@ -201,7 +181,7 @@ export class LiveNode {
   lastWords(lines: number): string[] {
     const texts = ["node.out", "node.log"].flatMap((name) => {
       try {
-        const path = join(this.#planned.directory, name);
+        const path = join(this.#program.planned.directory, name);
         return readFileSync(path, "utf8").trimEnd().split("\n").slice(-lines);
       } catch {
         return [];

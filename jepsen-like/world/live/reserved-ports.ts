@@ -53,11 +53,6 @@ export class ReservedPorts implements Disposable {
     return this.base + at;
   }
 
-  /** HTTP port of a node. */
-  http(at: number): number {
-    return this.base + httpOffset + at;
-  }
-
   /** The port on which `from` reaches `to`. */
   link(from: number, to: number): number {
     return this.base + linksOffset + from * nodesMax + to;

@@ -27,8 +27,6 @@ export class RunDirectory implements Disposable {
   readonly path: string;
   /** The nodes' data. */
   readonly data: string;
-  /** The program of the nodes. */
-  readonly program: string;
   readonly #onExit = (): void => this.#clear();
   /** By default Node would end without cleaning up. */
   readonly #onSignal = (): never => process.exit(130);
@@ -37,7 +35,6 @@ export class RunDirectory implements Disposable {
   private constructor(path: string) {
     this.path = path;
     this.data = join(path, "data");
-    this.program = join(path, "dist/src/server/main.js");
     process.once("exit", this.#onExit);
     for (const signal of endingSignals) process.once(signal, this.#onSignal);
   }

@@ -129,7 +129,7 @@ function ignoredWishes(wish: ClusterWish, made: ConfigFile): string[] {
   return lines;
 }
 
-function planNode(wish: ClusterWish, at: number): PlannedNode {
+export function planNode(wish: Pick<ClusterWish, "data" | "basePort">, at: number): PlannedNode {
   const id = nodeId(`n${at + 1}`);
   const directory = join(wish.data, id);
   return {

@@ -1,19 +1,11 @@
 // Node processes in several regions on this machine. All that crosses a border takes as long as an
 // ocean: between nodes, and from the clients of a region to the nodes of another.
 
-import { mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { LinkProxy, type LinkShape } from "../../../jepsen-like/world/live/link-proxy.js";
 import { type CacheClient, connect } from "../../../src/sdk/index.js";
-import {
-  type PlannedNode,
-  planCluster,
-  prepareCluster,
-} from "../../../src/server/local/cluster-plan.js";
-import { removeOnExit } from "../../support/command-line.js";
-import { NodeProgram } from "../../support/node-program.js";
+import type { PlannedNode } from "../../../src/server/local/cluster-plan.js";
+import { ClusterLauncher } from "../../support/cluster-launcher.js";
 import { RegionClient } from "./region-client.js";
 
 /** Round trips between regions, in milliseconds. */
@@ -35,7 +27,6 @@ const linksOffset = 120;
 const linksEach = 8;
 const wholeMsMax = 120_000;
 const lookMs = 100;
-const stopMsMax = 3000;
 
 /** A link across a border. */
 type Link = { readonly from: string; readonly to: string; readonly proxy: LinkProxy };
@@ -44,7 +35,7 @@ export class RegionCluster implements AsyncDisposable {
   /** An operator's client, which is near to all nodes. */
   readonly operator: CacheClient;
   readonly #options: RegionClusterOptions;
-  readonly #programs: readonly NodeProgram[];
+  readonly #launcher: ClusterLauncher;
   readonly #links: readonly Link[];
   /** For clients of each region: the port to dial instead of a node's own. */
   readonly #dials: ReadonlyMap<string, readonly (readonly [number, number])[]>;
@@ -53,13 +44,13 @@ export class RegionCluster implements AsyncDisposable {
   private constructor(parts: {
     readonly options: RegionClusterOptions;
     readonly operator: CacheClient;
-    readonly programs: readonly NodeProgram[];
+    readonly launcher: ClusterLauncher;
     readonly links: readonly Link[];
     readonly dials: ReadonlyMap<string, readonly (readonly [number, number])[]>;
   }) {
     this.#options = parts.options;
     this.operator = parts.operator;
-    this.#programs = parts.programs;
+    this.#launcher = parts.launcher;
     this.#links = parts.links;
     this.#dials = parts.dials;
   }
@@ -67,29 +58,17 @@ export class RegionCluster implements AsyncDisposable {
   /** Starts the nodes, and waits until every shard serves in a cluster of the newest version. */
   static async start(options: RegionClusterOptions): Promise<RegionCluster> {
     const { regions, basePort, shards } = options;
-    const data = mkdtempSync(join(tmpdir(), "holdfast-regions-"));
-    removeOnExit(data);
-    const wish = {
-      nodes: regions.length,
+    const launcher = new ClusterLauncher({ nodes: regions.length, basePort });
+    const { links, dials, peers } = await openLinks(launcher.planned, options);
+    await launcher.configure(({ id }, at) => ({
       shards,
-      data,
-      basePort,
-      memory: "256mb",
-      leaseMs: undefined,
-    };
-    const planned = planCluster(wish);
-    const { links, dials, peers } = await openLinks(planned, options);
-    for (const [at, { id, directory, config }] of planned.entries()) {
-      mkdirSync(directory);
-      const fields = { region: regions[at], zone: id, peers: peers.get(id) ?? {} };
-      writeFileSync(config, JSON.stringify(fields));
-    }
-    await prepareCluster(wish, planned);
-    const programs = planned.map((node) => new NodeProgram(node));
-    for (const program of programs) program.start();
-    const endpoints = programs.map(({ address }) => address);
+      region: regions[at],
+      peers: peers.get(id),
+    }));
+    launcher.start();
+    const endpoints = launcher.addresses;
     const operator = await connect({ endpoints, region: regions[0], timeoutMs: wholeMsMax / 2 });
-    const cluster = new RegionCluster({ options, operator, programs, links, dials });
+    const cluster = new RegionCluster({ options, operator, launcher, links, dials });
     await cluster.until("a whole cluster of version 2", async () => {
       const { version } = await operator.admin.cluster();
       return version >= 2 && (await cluster.#isWhole());
@@ -135,7 +114,7 @@ export class RegionCluster implements AsyncDisposable {
 
   /** Starts a client process in a region. */
   async client(region: string): Promise<RegionClient> {
-    const near = this.#programs.filter(({ id }) => this.regionOf(id) === region);
+    const near = this.#launcher.programs.filter(({ id }) => this.regionOf(id) === region);
     const endpoints = near.map(({ address }) => address);
     const client = await RegionClient.start({
       region,
@@ -159,12 +138,13 @@ export class RegionCluster implements AsyncDisposable {
 
   /** Ends all processes of a region at once, by force. */
   kill(region: string): void {
-    for (const program of this.#programs) if (this.regionOf(program.id) === region) program.kill();
+    for (const program of this.#launcher.programs)
+      if (this.regionOf(program.id) === region) program.kill();
   }
 
   async #isWhole(): Promise<boolean> {
     const { leader, nodes, shards } = await this.operator.admin.status();
-    const isComplete = nodes.length === this.#programs.length && leader !== null;
+    const isComplete = nodes.length === this.#launcher.programs.length && leader !== null;
     const isServed = shards.total > 0 && shards.serving === shards.total;
     return isComplete && isServed && (await this.operator.admin.operations()).length === 0;
   }
@@ -172,7 +152,7 @@ export class RegionCluster implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     for (const client of this.#clients) client.end();
     await this.operator.close();
-    await Promise.all(this.#programs.map((program) => program.stop(stopMsMax)));
+    await this.#launcher[Symbol.asyncDispose]();
     for (const { proxy } of this.#links) proxy.close();
   }
 }
