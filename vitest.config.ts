@@ -65,7 +65,8 @@ const shared = {
 /** The simulated world makes much garbage that dies young. */
 const engineOptions = ["--max-semi-space-size=32"];
 
-const longestFiles = /\/test\/(?:integration\/|server\/local-cluster|simulation\/(?:live-|swarm))/;
+const longestFiles =
+  /\/test\/(?:integration\/|server\/local-cluster|simulation\/(?:live-|swarm|directed))/;
 
 /**
  * Begins with the files that wait, and in each project with the longest, so that none of them is

@@ -1,8 +1,8 @@
 // Evaluates vitest's JSON results. `--failed FILE` prints the test files that may run a second time,
-// one per line. `STEPS NAME…` prints "N passed, N failed" for the named runs and that number of
-// failed steps, and exits with 1 if anything failed.
+// one per line. `STEPS NAME…` lists the failed steps in the file STEPS and all failed tests, prints
+// "N passed, N failed" for the named runs, and exits with 1 if anything failed.
 import { readFileSync } from "node:fs";
-import { relative } from "node:path";
+import { basename, dirname, join, relative } from "node:path";
 
 /** With more than this, something is broken, and a second run only takes time. */
 const maxFilesAgain = 8;
@@ -15,14 +15,13 @@ function readFiles(path) {
   }
 }
 
-/**
- * How many tests of a file failed. One that could not be loaded has no failed tests, but counts as
- * one.
- */
-const failuresOf = (file) =>
-  file.status === "failed"
-    ? Math.max(1, file.assertionResults.filter(({ status }) => status === "failed").length)
-    : 0;
+/** The failed tests of a file. If it failed in a hook or on import, that counts as one. */
+function failuresOf(file) {
+  if (file.status !== "failed") return [];
+  const path = relative(process.cwd(), file.name);
+  const tests = file.assertionResults.filter(({ status }) => status === "failed");
+  return tests.length === 0 ? [path] : tests.map(({ fullName }) => `${path} > ${fullName}`);
+}
 
 const passesOf = (file) => file.assertionResults.filter(({ status }) => status === "passed").length;
 
@@ -46,12 +45,10 @@ function mayRunAgain(file) {
   );
 }
 
-const sumOf = (files, count) => files.reduce((sum, file) => sum + count(file), 0);
-
 /** The files of NAME.json, corrected by those of NAME-again.json; undefined without results. */
 function filesOfRun(name) {
   const again = readFiles(`${name}-again.json`) ?? [];
-  for (const file of again.filter((file) => failuresOf(file) === 0)) {
+  for (const file of again.filter((file) => failuresOf(file).length === 0)) {
     console.log(`needed a second run: ${relative(process.cwd(), file.name)}`);
   }
   const secondOf = new Map(again.map((file) => [file.name, file]));
@@ -59,20 +56,26 @@ function filesOfRun(name) {
 }
 
 if (process.argv[2] === "--failed") {
-  const failed = (readFiles(process.argv[3]) ?? []).filter((file) => failuresOf(file) > 0);
+  const failed = (readFiles(process.argv[3]) ?? []).filter((file) => failuresOf(file).length > 0);
   if (failed.length <= maxFilesAgain && failed.every(mayRunAgain)) {
     for (const { name } of failed) console.log(relative(process.cwd(), name));
   }
 } else {
-  const [failedSteps, ...names] = process.argv.slice(2);
-  const runs = names.map(filesOfRun);
-  const files = runs.flatMap((run) => run ?? []);
-  const passed = sumOf(files, passesOf);
-  // A run in which a test failed is one of the failed steps; do not count it twice.
-  const failedRuns = runs.filter((run) => run !== undefined && sumOf(run, failuresOf) > 0).length;
-  const otherSteps = Math.max(0, Number(failedSteps) - failedRuns);
-  const missingRuns = runs.filter((run) => run === undefined).length;
-  const failed = sumOf(files, failuresOf) + otherSteps + missingRuns;
+  const [stepsFile, ...names] = process.argv.slice(2);
+  const steps = readFileSync(stepsFile, "utf8").split("\n").filter(Boolean);
+  const runs = new Map(names.map((name) => [basename(name), filesOfRun(name)]));
+  // Another failed step may be a run too: one that repeats tests, whose passes do not count.
+  const failures = [...new Set([...steps, ...runs.keys()])].flatMap((name) => {
+    const files = runs.has(name) ? runs.get(name) : filesOfRun(join(dirname(stepsFile), name));
+    const tests = files?.flatMap(failuresOf) ?? [];
+    if (tests.length > 0) return tests.map((test) => `${name}: ${test}`);
+    if (files === undefined) return runs.has(name) ? `${name}: no results` : name;
+    return steps.includes(name) ? `${name}: an error outside of any test` : [];
+  });
+  for (const failure of failures) console.log(`FAILED ${failure}`);
+  const files = [...runs.values()].flatMap((run) => run ?? []);
+  const passed = files.reduce((sum, file) => sum + passesOf(file), 0);
+  const failed = failures.length;
   console.log(`${passed} passed, ${failed} failed`);
   process.exitCode = failed === 0 && passed > 0 ? 0 : 1;
 }

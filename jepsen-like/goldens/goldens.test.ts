@@ -2,8 +2,8 @@
 // a seed changes with the suite, that of a plan does not.
 import { readdirSync, readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
+import { simulator } from "../pool/bundled-simulator.js";
 import type { Plan } from "../scenarios/plan.js";
-import { runPlan } from "../scenarios/run-seed.js";
 
 type Golden = {
   /** The fault that it showed, in a sentence or two. */
@@ -21,7 +21,7 @@ const files = readdirSync(here)
 describe("plans that once failed", () => {
   it.each(files)("%s passes", (file) => {
     const { fault, by, plan } = JSON.parse(readFileSync(new URL(file, here), "utf8")) as Golden;
-    const { failure, lastEvents } = runPlan(plan);
+    const { failure, lastEvents } = simulator.runPlan(plan);
     const story = [`once by ${by}: ${fault}`, failure?.message, ...lastEvents.slice(-40)];
     expect(failure, story.join("\n")).toBeUndefined();
   });

@@ -2,7 +2,7 @@
 // faster than TypeScript that is translated file by file.
 
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
-import { basename, join } from "node:path";
+import { basename, isAbsolute, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { build, type Plugin } from "esbuild";
 
@@ -14,7 +14,7 @@ let written: Promise<string> | undefined;
 
 /** The path of the pool's program, which exists as long as this process. */
 export function workerProgram(): Promise<string> {
-  written ??= builtProgram(source);
+  written ??= optimizedProgram(source);
   return written;
 }
 
@@ -23,10 +23,7 @@ export async function builtProgram(
   entry: string,
   plugins: readonly Plugin[] = [],
 ): Promise<string> {
-  mkdirSync(cache, { recursive: true });
-  const directory = mkdtempSync(join(cache, "program-"));
-  process.on("exit", () => rmSync(directory, { recursive: true, force: true }));
-  const outfile = join(directory, `${basename(entry, ".ts")}.mjs`);
+  const outfile = outputFor(entry);
   await build({
     entryPoints: [entry],
     outfile,
@@ -39,4 +36,29 @@ export async function builtProgram(
     logLevel: "silent",
   });
   return outfile;
+}
+
+/**
+ * Like {@link builtProgram}, for long runs. It takes longer to build, but keeps top-level constants
+ * constant, which lets V8 inline them.
+ */
+export async function optimizedProgram(entry: string): Promise<string> {
+  const file = outputFor(entry);
+  const rolldown = await import("rolldown");
+  await rolldown.build({
+    input: entry,
+    platform: "node",
+    transform: { target: "node20" },
+    external: (id) => !id.startsWith(".") && !isAbsolute(id) && !id.includes("@oxc-project"),
+    logLevel: "silent",
+    output: { file },
+  });
+  return file;
+}
+
+function outputFor(entry: string): string {
+  mkdirSync(cache, { recursive: true });
+  const directory = mkdtempSync(join(cache, "program-"));
+  process.on("exit", () => rmSync(directory, { recursive: true, force: true }));
+  return join(directory, `${basename(entry, ".ts")}.mjs`);
 }

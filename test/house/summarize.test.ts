@@ -9,17 +9,18 @@ function resultsOf(files: Files): string {
   const testResults = Object.entries(files).map(([name, outcomes]) => ({
     name,
     status: outcomes.length === 0 || outcomes.includes("failed") ? "failed" : "passed",
-    assertionResults: outcomes.map((status) => ({ status })),
+    assertionResults: outcomes.map((status, at) => ({ status, fullName: `test ${at}` })),
   }));
   return JSON.stringify({ testResults });
 }
 
-function summary(failedSteps: number, runs: Readonly<Record<string, Files>>): string {
+function summary(failedSteps: readonly string[], runs: Readonly<Record<string, Files>>): string {
   using tree = makeScratch();
   for (const [name, files] of Object.entries(runs)) {
     tree.write({ [`${name}.json`]: resultsOf(files) });
   }
-  const { stdout, status } = tree.node("scripts/summarize.mjs", `${failedSteps}`, "short", "long");
+  tree.write({ steps: failedSteps.join("\n") });
+  const { stdout, status } = tree.node("scripts/summarize.mjs", "steps", "short", "long");
   return `${stdout.trimEnd()}, exit ${status}`;
 }
 
@@ -27,11 +28,11 @@ const short = { a: ["passed", "passed", "skipped"] };
 const long = { b: ["passed", "failed"] };
 
 it("counts the tests of both runs", () => {
-  expect(summary(0, { short, long: { b: ["passed"] } })).toBe("3 passed, 0 failed, exit 0");
+  expect(summary([], { short, long: { b: ["passed"] } })).toBe("3 passed, 0 failed, exit 0");
 });
 
 it("forgives a file that passes at its second run, and names it", () => {
-  expect(summary(0, { short, long, "long-again": { b: ["passed", "passed"] } })).toBe(
+  expect(summary([], { short, long, "long-again": { b: ["passed", "passed"] } })).toBe(
     "needed a second run: b\n4 passed, 0 failed, exit 0",
   );
 });
@@ -57,12 +58,20 @@ it("offers a second run only for failures that the machine can cause", () => {
   }
 });
 
-it("counts a test that fails twice once, and other failed steps beside it", () => {
-  expect(summary(1, { short, long, "long-again": long })).toBe("3 passed, 1 failed, exit 1");
-  expect(summary(2, { short, long, "long-again": long })).toBe("3 passed, 2 failed, exit 1");
+it("names every failed step and test once, also those of a run that only repeats tests", () => {
+  const steps = ["checks: lint", "short", "long", "repeat"];
+  expect(summary(steps, { short, long, "long-again": long, repeat: long }).split("\n")).toEqual([
+    "FAILED checks: lint",
+    "FAILED short: an error outside of any test",
+    "FAILED long: b > test 1",
+    "FAILED repeat: b > test 1",
+    "3 passed, 4 failed, exit 1",
+  ]);
 });
 
 it("fails for a file that cannot be loaded, and for a run without results", () => {
-  expect(summary(0, { short, long: { b: [] } })).toBe("2 passed, 1 failed, exit 1");
-  expect(summary(0, { short })).toBe("2 passed, 1 failed, exit 1");
+  expect(summary([], { short, long: { b: [] } })).toBe(
+    "FAILED long: b\n2 passed, 1 failed, exit 1",
+  );
+  expect(summary([], { short })).toBe("FAILED long: no results\n2 passed, 1 failed, exit 1");
 });

@@ -1,7 +1,8 @@
 // Every directed scenario, once: the program as it is keeps the rule that the script drives at.
 import { expect, it } from "vitest";
-import { directedScenarios } from "../../jepsen-like/scenarios/directed/all.js";
-import { runDirected } from "../../jepsen-like/scenarios/directed/directed.js";
+import { simulator } from "../../jepsen-like/pool/bundled-simulator.js";
+
+const { directedScenarios, runDirected } = simulator;
 
 it.each(directedScenarios.map((directed) => [directed.name, directed] as const))(
   "passes %s",
