@@ -33,7 +33,7 @@ const longFiles = {
     "test/simulation/live-smoke.test.ts",
     "test/compat/stores.test.ts",
     "test/console/{keys,page}.test.ts",
-    "test/docs/examples.test.ts",
+    "test/docs/{examples,guides}.test.ts",
     "test/origin/{behind,check,follow,purge,restart,situations,tables}.test.ts",
     "test/adapters/{next-invalidation,query-cache}.test.ts",
   ],

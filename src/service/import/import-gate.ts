@@ -1,6 +1,6 @@
-// Decides, on the node that a client has asked, whether the cluster or the old Redis of an import
-// answers (PROTOCOL §19). It also tells an importer when this node has no write left that began
-// under an earlier decision.
+// Decides on the client's node whether the cluster or the source Redis serves a request during an
+// import (PROTOCOL §19). It also notifies the importer once this node has finished all writes that
+// began in an earlier phase.
 
 import { utf8 } from "../../base/bytes.js";
 import type { Instant } from "../../base/time.js";

@@ -1,6 +1,6 @@
-// The cache as clients see it, with namespaces that are being imported: while the old Redis
-// decides, requests for items, scans and invalidations go to the importer. The Redis door relays
-// its steps itself, since only it knows their commands.
+// The cache layer for namespaces that are being imported. While the source Redis is authoritative,
+// it relays item requests, scans and invalidations to the importer. The Redis listener relays its
+// own commands.
 
 import { concatBytes, emptyBytes } from "../../base/bytes.js";
 import type { Respond } from "../../driver/shard/shard-call.js";

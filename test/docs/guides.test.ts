@@ -1,0 +1,165 @@
+// Runs the code blocks of the README and of every guide against a three-node cluster: SQL, shell
+// commands with the output that the page shows, and snippets with their `// =>` results.
+import { type ChildProcess, execFile, spawn } from "node:child_process";
+import { once } from "node:events";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { type AddressInfo, createServer } from "node:net";
+import { basename, join } from "node:path";
+import { promisify } from "node:util";
+import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
+import { programs } from "../built-programs.js";
+import { eventually, until } from "../eventually.js";
+import { home } from "../house/scratch.js";
+import { OwnPostgres, postgresPrograms } from "../origin/own-postgres.js";
+import { clusterOfFile } from "../support/real-cluster.js";
+import { hasRedis7, RedisProcess } from "../support/redis-server.js";
+import { codeBlocks, programOf, type ShellCommand, shellCommands } from "./code-blocks.js";
+
+const database = `const db = {
+  user: async () => ({ name: "Ada", org: 7 }),
+  users: async (ids) => ids.map(() => ({ name: "Grace", org: 7 })),
+};`;
+const pool = `import pg from "pg";
+  const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL });`;
+
+/** What each page assumes that the reader's application already has. */
+const applications: Readonly<Record<string, string>> = {
+  README: database,
+  "stampede-protection": database,
+  "cdn-purge": `import { ServerResponse } from "node:http";
+    const response = new ServerResponse({ method: "GET" });`,
+  locks: `${pool} async function pay() {} async function runJobs() {}`,
+  "rate-limiting": `import express from "express";
+    import Fastify from "fastify";
+    const [app, fastify] = [express(), Fastify()];`,
+  "query-caching": `${pool}
+    import { integer, pgTable, text } from "drizzle-orm/pg-core";
+    import { tsImport } from "tsx/esm/api";
+    const users = pgTable("users", { id: integer().primaryKey(), name: text() });
+    const { newPrisma } = await tsImport("./test/adapters/prisma-client.ts", import.meta.url);
+    const adapter = process.env.DATABASE_URL;
+    function PrismaClient({ adapter }) { return newPrisma(adapter); }`,
+};
+
+/** The migration comes first, because it needs an empty default namespace. */
+const guides = new Set(["migrate-from-redis.md", ...readdirSync(join(home, "docs/guides"))]);
+const pages = [...[...guides].map((name) => `docs/guides/${name}`), "README.md"];
+
+const isMissing = postgresPrograms() === undefined || !hasRedis7();
+if (isMissing) process.stderr.write("skipped: the guides' examples need PostgreSQL and Redis 7\n");
+
+describe.skipIf(isMissing)("the examples", () => {
+  const cluster = clusterOfFile({ flags: ["--lease-ms", "5000"] });
+  const run = promisify(execFile);
+  const children: ChildProcess[] = [];
+  let postgres: OwnPostgres;
+  let redis: RedisProcess;
+  let purges = "";
+  // Stands in for Varnish. The server of node:http would reject the method BAN.
+  const proxy = createServer((socket) => {
+    socket.on("error", () => undefined);
+    socket.once("data", (request) => {
+      purges += request;
+      socket.end("HTTP/1.1 200 OK\r\nconnection: close\r\ncontent-length: 0\r\n\r\n");
+    });
+  });
+
+  /** Effects that a page describes in prose. */
+  const effects: Readonly<Record<string, () => unknown>> = {
+    "cdn-purge": () => expect(purges).toMatch(/^(BAN|PURGE) /),
+    "migrate-from-redis": async () =>
+      expect(await cluster().client.namespace("default").get("a")).toBeDefined(),
+    "postgres-cdc": async () =>
+      expect(await cluster().client.namespace("accounts").get("42")).toBeUndefined(),
+  };
+
+  beforeAll(async () => {
+    postgres = await OwnPostgres.start();
+    redis = await RedisProcess.start();
+    await redis.client().pipeline().mset("a", "1", "b", "2").save().exec();
+    await once(proxy.listen(0, "127.0.0.1"), "listening");
+  });
+  afterEach(() => {
+    for (const child of children.splice(0)) child.kill("SIGKILL");
+  });
+  afterAll(async () => {
+    proxy.close();
+    await redis?.[Symbol.asyncDispose]();
+    await postgres?.[Symbol.asyncDispose]();
+  });
+
+  function withTestPorts(markdown: string): string {
+    return markdown
+      .replace(/127\.0\.0\.1:740(\d)\b/g, (_, node) => cluster().addressOf(`n${node}`))
+      .replace(/\b745(\d)\b/g, (_, node) => `${cluster().redisPort(`n${node}`, "proxy")}`)
+      .replace(/\b6379\b/g, `${redis.port}`)
+      .replace(/\b6081\b/g, `${(proxy.address() as AddressInfo).port}`);
+  }
+
+  async function runCommand({ line, output }: ShellCommand, env: NodeJS.ProcessEnv): Promise<void> {
+    // Installing and starting have their own tests.
+    if (/\bnpm /.test(line)) return;
+    expect(line).toMatch(/^(npx cachectl|npx holdfast|redis-cli -p|psql \$DATABASE_URL) /);
+    const command = line
+      .replace("npx cachectl", `"${process.execPath}" "${programs.cachectl}" --timeout 60s`)
+      .replace("npx holdfast", `"${process.execPath}" "${programs.node}"`)
+      .replace(/^redis-cli/, "redis-cli --no-raw")
+      .replace(/^psql/, `"${postgresPrograms()}/psql"`);
+    const args = ["-c", `exec ${command.replace(/&$/, "")} 2>&1`];
+    const options = { env, cwd: redis.folder };
+    if (!line.endsWith("&")) {
+      // A reader types slowly enough for background workers to catch up; this retries instead.
+      return eventually(async () => {
+        const { stdout } = await run("sh", args, options).catch((error: { stdout: string }) =>
+          // An earlier attempt that reported a failure may still have created the namespace.
+          error.stdout.includes("exists already") ? error : expect.fail(`${line}\n${error.stdout}`),
+        );
+        expect(stdout, line).toMatch(output);
+      }, 200);
+    }
+    const worker = spawn("sh", args, options);
+    children.push(worker);
+    let log = "";
+    worker.stdout.on("data", (data: Buffer) => {
+      log += data;
+    });
+    const ready = line.includes("holdfast origin") ? "is following" : "\n";
+    await until(`${line} is ready`, () => log.includes(ready) || worker.exitCode !== null);
+    expect(worker.exitCode, log).toBeNull();
+  }
+
+  it.each(pages)("of %s work", async (page) => {
+    const name = basename(page, ".md");
+    const blocks = codeBlocks(withTestPorts(readFileSync(join(home, page), "utf8")));
+    const snippets = blocks.filter(({ language }) => language === "ts" || language === "js");
+    expect(blocks).not.toEqual([]);
+    if (blocks.some(({ language }) => language === "sql")) {
+      await postgres.sql(`CREATE DATABASE "${name}"`);
+    }
+    const env = {
+      PATH: process.env["PATH"],
+      HOME: redis.folder,
+      HOLDFAST_ENDPOINTS: cluster().endpoints.join(),
+      DATABASE_URL: postgres.url.replace(/postgres$/, name),
+      SECRET: "secret",
+    };
+    for (const block of blocks) {
+      const { language, code } = block;
+      const file = /^# (\w+\.yaml)\n/.exec(code)?.[1];
+      if (file !== undefined) writeFileSync(join(redis.folder, file), code);
+      else if (language === "sql") {
+        const client = await postgres.connect(name);
+        await client.query(code).finally(() => client.end());
+      } else if (language === "console") {
+        for (const command of shellCommands(code)) await runCommand(command, env);
+      } else if (block === snippets.at(-1)) {
+        const program = programOf([applications[name] ?? "", ...snippets.map((one) => one.code)]);
+        const args = ["--input-type=module", "-e", program];
+        const result = run(process.execPath, args, { env, cwd: home });
+        children.push(result.child);
+        await result;
+      }
+    }
+    await eventually(() => effects[name]?.());
+  });
+});
