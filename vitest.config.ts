@@ -35,7 +35,7 @@ const longFiles = {
     "test/console/{keys,page}.test.ts",
     "test/docs/{examples,guides}.test.ts",
     "test/origin/{behind,check,follow,purge,restart,situations,tables}.test.ts",
-    "test/adapters/{next-invalidation,query-cache}.test.ts",
+    "test/adapters/{next-invalidation,query-cache,query-differential,query-writes}.test.ts",
   ],
   computing: [
     // Many seeds of a simulation. Some with killed processes are in the short run.

@@ -1,6 +1,5 @@
 // `holdfast/kysely`: a query cache for Kysely. `cached` caches a single query, and `holdfastCache`
-// wraps a dialect to cache all of them. Both inspect each query's syntax tree, and track
-// transactions and writes.
+// wraps a dialect to cache all of them. Both track transactions and writes.
 
 import { DefaultConnectionProvider, SingleConnectionProvider } from "kysely";
 import type { CacheSource } from "./item-source.js";
@@ -20,7 +19,13 @@ import type { QueryCacheOptions, QueryOptions } from "./query/query-types.js";
 
 export type { CacheSource } from "./item-source.js";
 export type { Runnable } from "./query/cached.js";
-export type { Explained, QueryCacheOptions, QueryOptions } from "./query/query-types.js";
+export type {
+  Explained,
+  QueryCacheOptions,
+  QueryOptions,
+  StatementStats,
+} from "./query/query-types.js";
+export { queryStats } from "./query/statement-stats.js";
 
 watchPools(DefaultConnectionProvider);
 watchPinning(SingleConnectionProvider);
@@ -115,12 +120,9 @@ class CachedDriver implements Driver, Savepoints {
   }
 
   async commitTransaction(connection: Connection, ...more: unknown[]): Promise<void> {
-    try {
-      await this.#driver.commitTransaction(await begun(connection), ...more);
-    } finally {
-      // If the answer to a commit is lost, it may have happened.
-      (connection as CachedConnection).statements.ended();
-    }
+    const real = await begun(connection);
+    const commit = () => this.#driver.commitTransaction(real, ...more);
+    await (connection as CachedConnection).statements.commit(commit);
   }
 
   async rollbackTransaction(connection: Connection, ...more: unknown[]): Promise<void> {

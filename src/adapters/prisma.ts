@@ -10,19 +10,28 @@ import {
   type PrismaModels,
   PrismaTables,
 } from "./query/prisma-models.js";
-import { QueryCache } from "./query/query-cache.js";
-import type { QueryCacheOptions } from "./query/query-types.js";
+import { type Engine, PrismaTransactions } from "./query/prisma-transactions.js";
+import { QueryCache, writesOf } from "./query/query-cache.js";
+import type { QueryCacheOptions, Write } from "./query/query-types.js";
 import type { ValueClass } from "./query/result-codec.js";
-import { isQuestion, mayWrite } from "./query/sql-words.js";
+import { classify, truncated } from "./query/sql-words.js";
 
 export type { CacheSource } from "./item-source.js";
 export { cached, type Runnable } from "./query/cached.js";
-export type { Explained, QueryCacheOptions, QueryOptions } from "./query/query-types.js";
+export type {
+  Explained,
+  QueryCacheOptions,
+  QueryOptions,
+  StatementStats,
+} from "./query/query-types.js";
+export { queryStats } from "./query/statement-stats.js";
 
 /** What an extension may know of a client, as Prisma 5 to 7 have it. */
 type Client = {
   $extends(extension: object): unknown;
-  $queryRawUnsafe(sql: string): Promise<unknown>;
+  $queryRawUnsafe(sql: string, ...values: readonly unknown[]): Promise<unknown>;
+  /** Added by the read replica extension. */
+  readonly $replica?: unknown;
   readonly _runtimeDataModel?: PrismaModels;
   readonly _globalOmit?: unknown;
   readonly _engineConfig?: {
@@ -33,6 +42,7 @@ type Client = {
 };
 type Executor = {
   _executeRequest(request: Request): Promise<unknown>;
+  readonly _engine?: Engine;
   readonly _extensions?: { readonly getAllComputedFields?: ComputedFields };
 };
 /** An operation on its way through the extensions. */
@@ -41,9 +51,9 @@ type Request = {
   readonly action: string;
   readonly clientMethod: string;
   readonly args: unknown;
-  readonly transaction?: unknown;
+  readonly transaction?: { readonly kind: string; readonly id: unknown };
   readonly dataPath?: unknown;
-  [cachedBy]?: CachedClient;
+  [cachedBy]?: { readonly client: CachedClient; hasArrived: boolean };
 };
 type Operation = {
   readonly args: unknown;
@@ -53,6 +63,12 @@ type Operation = {
 
 const cachedBy = Symbol("holdfast");
 const wrapped = new WeakSet<Executor>();
+/** By cache: the only client that uses it, or null if several do, as replicas would. */
+const soleClients = new WeakMap<CacheSource, Executor | null>();
+
+const divertedReads =
+  "another Prisma extension, such as @prisma/extension-read-replicas, takes over its reads; " +
+  "extend each replica's client with holdfastCache too";
 
 /** A Prisma Client extension that leaves the client's types unchanged. */
 export type PrismaExtension = (client: object) => {
@@ -71,9 +87,16 @@ export function holdfastCache(
 ): PrismaExtension {
   const extend = (client: Client): unknown => {
     const cached = new CachedClient(cache, client, options);
-    const $allOperations = ({ args, query, __internalParams: request }: Operation) => {
-      request[cachedBy] = cached;
-      return query(args);
+    const warnOfDiversion = (): void => {
+      if (soleClients.get(cache) !== null) cached.warn(divertedReads);
+    };
+    if (typeof client.$replica === "function") warnOfDiversion();
+    const $allOperations = async ({ args, query, __internalParams: request }: Operation) => {
+      const mark = { client: cached, hasArrived: false };
+      request[cachedBy] = mark;
+      const result = await query(args);
+      if (!mark.hasArrived && isRead(request.action)) warnOfDiversion();
+      return result;
     };
     return client.$extends({ name: "holdfast", query: { $allOperations } });
   };
@@ -92,7 +115,10 @@ function wrap(executor: Executor): void {
   executor._executeRequest = function (request) {
     const run = () => execute.call(this, request);
     const computedOf: ComputedFields = (model) => this._extensions?.getAllComputedFields?.(model);
-    return request[cachedBy]?.run(request, computedOf, run) ?? run();
+    const mark = request[cachedBy];
+    if (mark === undefined) return run();
+    mark.hasArrived = true;
+    return mark.client.run(request, computedOf, run);
   };
 }
 
@@ -122,14 +148,16 @@ class CachedClient {
   readonly #client: Client;
   readonly #tables: PrismaTables;
   readonly #cache: QueryCache;
+  readonly #transactions: PrismaTransactions;
   readonly #decimals = new Decimals();
 
   constructor(cache: CacheSource, client: Client, options: QueryCacheOptions) {
     const { _runtimeDataModel: models, _engineConfig: engine, _originalClient: executor } = client;
-    if (models === undefined || typeof executor?._executeRequest !== "function") {
+    if (!models || typeof executor?._executeRequest !== "function" || !executor._engine) {
       throw new CacheError("INVALID_ARGUMENT", "unsupported Prisma Client; use version 5 to 7");
     }
     wrap(executor);
+    this.#transactions = PrismaTransactions.of(executor._engine);
     this.#client = client;
     // With a driver adapter, Prisma names the schema in its SQL.
     const schema = engine?.adapter && (engine.adapter.options?.schema ?? "public");
@@ -137,44 +165,59 @@ class CachedClient {
     this.#cache = new QueryCache(cache, options, {
       // The same call gives other fields by another schema, as in the middle of a deployment.
       kind: `prisma ${hashOf([models, engine?.inlineSchema])}`,
-      ask: (sql) => this.#ask(sql),
+      ask: (sql, values = []) => this.#ask(sql, values),
       classes: [this.#decimals],
     });
+    const isSole = !soleClients.has(cache) || soleClients.get(cache) === executor;
+    soleClients.set(cache, isSole ? executor : null);
+  }
+
+  warn(reason: string): void {
+    this.#cache.warn(reason);
   }
 
   run(request: Request, computedOf: ComputedFields, run: () => Promise<unknown>): Promise<unknown> {
     const { model, action, dataPath } = request;
-    const isInside = request.transaction !== undefined;
-    if (model === undefined) return this.#raw(request, isInside, run);
+    if (model === undefined) return this.#raw(request, run);
     const args = this.#tables.withNeeds(model, request.args, computedOf);
     const tables = this.#tables.of(model, action, args);
-    if (!isRead(action)) return run().finally(() => this.#cache.wrote(tables, isInside));
-    if (isInside) return run();
+    if (!isRead(action)) {
+      const names = tables.map(({ table }) => truncated(table));
+      return this.#write(request, [{ tables: names, calls: [] }], run);
+    }
+    if (request.transaction !== undefined) return run();
     const parts = [model, action, args, dataPath, this.#client._globalOmit];
     const name = `${model}.${action}(${inShort(request.args)})`;
+    const statement = `${model}.${action}(${shapeOf(request.args ?? {})})`;
     const bypass = this.#tables.unknownIn(model, args);
-    return this.#cache.read({ name, parts, reads: tables, bypass }, run);
+    return this.#cache.read({ name, statement, parts, reads: tables, bypass }, run);
   }
 
-  #raw(
-    { clientMethod, args }: Request,
-    isInside: boolean,
+  #raw(request: Request, run: () => Promise<unknown>): Promise<unknown> {
+    const { clientMethod, args, transaction } = request;
+    const name = textOf(args);
+    this.#cache.notice(name, transaction !== undefined);
+    const isQuery = clientMethod.startsWith("$queryRaw") && classify(name).isQuestion;
+    if (transaction !== undefined || !isQuery) return this.#write(request, writesOf(name), run);
+    // A template is an object of a class, which has no bytes.
+    const values = Array.isArray(args) ? args.slice(1) : (args as { values?: unknown[] }).values;
+    const read = () => this.#cache.read({ name, parts: [name, values], values }, run);
+    return this.#cache.write(writesOf(name), read);
+  }
+
+  #write(
+    { transaction }: Request,
+    writes: readonly Write[],
     run: () => Promise<unknown>,
   ): Promise<unknown> {
-    const name = textOf(args);
-    this.#cache.notice(name, isInside);
-    const query = { name, reads: [], gap: "it is raw SQL" };
-    if (!isInside && clientMethod.startsWith("$queryRaw") && isQuestion(name)) {
-      // A template is an object of a class, which has no bytes.
-      const values = Array.isArray(args) ? args.slice(1) : (args as { values?: unknown[] }).values;
-      return this.#cache.read({ ...query, parts: [name, values], values }, run);
-    }
-    if (!mayWrite(name) && !this.#cache.callsWriter(query)) return run();
-    return run().finally(() => this.#cache.wrote(undefined, isInside));
+    // The operations of a batch return after it has committed.
+    if (transaction?.kind !== "itx") return this.#cache.write(writes, run);
+    this.#transactions.wrote(transaction.id, this.#cache, writes);
+    return run();
   }
 
-  async #ask(sql: string): Promise<Record<string, unknown>[]> {
-    const rows = (await this.#client.$queryRawUnsafe(sql)) as Record<string, unknown>[];
+  async #ask(sql: string, values: readonly string[]): Promise<Record<string, unknown>[]> {
+    const rows = (await this.#client.$queryRawUnsafe(sql, ...values)) as Record<string, unknown>[];
     for (const value of Object.values(rows[0] ?? {})) this.#decimals.learn(value);
     return rows;
   }
@@ -191,6 +234,14 @@ function textOf(args: unknown): string {
   const { sql, strings, text } = (args ?? {}) as Readonly<Record<string, unknown>>;
   if (Array.isArray(strings)) return strings.join("?");
   return `${sql ?? text ?? ""}`;
+}
+
+/** The arguments without their values, so that statistics group like those of SQL statements. */
+function shapeOf(args: unknown): string {
+  if (Array.isArray(args)) return `[${[...new Set(args.map(shapeOf))].join(", ")}]`;
+  if (args?.constructor !== Object) return "?";
+  const given = Object.entries(args).filter(([, value]) => value !== undefined);
+  return `{${given.map(([name, value]) => `${name}: ${shapeOf(value)}`).join(", ")}}`;
 }
 
 const shortMax = 200;

@@ -80,6 +80,17 @@ export class ChangeFeed {
     return this.#confirmed;
   }
 
+  /** Up to here, everything is invalidated for readers of the primary database. */
+  get invalidated(): LogPosition {
+    return this.#invalidated;
+  }
+
+  /** Once {@link confirmed} is here, so is every transaction that has been read, even in part. */
+  get barrier(): LogPosition {
+    const last = this.#transactions.at(-1);
+    return last !== undefined && last.end === undefined ? this.#read + 1n : this.#read;
+  }
+
   /** Up to here, the database may forget its log. */
   get forgettable(): LogPosition {
     // This worker remembers what waits for a replica. If no other can go on from here, a replica

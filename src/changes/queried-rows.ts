@@ -6,6 +6,7 @@ import { limits } from "../model/limits.js";
 import type { ChangeFeed } from "./change-feed.js";
 import type { RowChange } from "./table-mapping.js";
 import type { Targets } from "./targets.js";
+import type { Row } from "./template.js";
 
 export type QueriedTable = {
   readonly namespace: string;
@@ -16,6 +17,15 @@ export type QueriedTable = {
   /** The columns that tell the rows apart; none = rows have no tags. */
   readonly key: readonly string[];
   readonly tagOf: (key: readonly string[]) => string;
+  /** Other columns by which results select rows. The list may grow. */
+  readonly columns: readonly QueriedColumn[];
+};
+
+export type QueriedColumn = {
+  readonly name: string;
+  /** The tag of all results that select by this column. */
+  readonly all: string;
+  readonly tagOf: (value: string) => string;
 };
 
 /** With more rows of a table in one transaction, a single tag stands for them all. */
@@ -50,10 +60,11 @@ export class QueriedRows {
       this.emptied(feed);
       return;
     }
-    const { namespace, any } = this.table;
+    const { namespace, any, columns, tagOf } = this.table;
     feed.change(namespace, (to) => {
       to.addTag(namespace, any);
-      if (this.table.key.length > 0) for (const key of keys) this.#add(to, key as string[]);
+      if (this.table.key.length > 0) for (const key of keys) this.#add(to, tagOf(key as string[]));
+      for (const column of columns) for (const row of rows) this.#addValue(to, column, row);
     });
   }
 
@@ -66,8 +77,14 @@ export class QueriedRows {
     });
   }
 
-  #add(to: Targets, key: readonly string[]): void {
-    const tag = this.table.tagOf(key);
+  #addValue(to: Targets, { name, all, tagOf }: QueriedColumn, row: Row): void {
+    const value = row[name];
+    // A value that the WAL lacks could be any. NULL equals none.
+    if (value === undefined) this.#add(to, all);
+    else if (value !== null) this.#add(to, tagOf(value));
+  }
+
+  #add(to: Targets, tag: string): void {
     // No result has a longer tag.
     if (utf8Length(tag) <= limits.tagBytesMax) to.addTag(this.table.namespace, tag);
   }

@@ -45,11 +45,14 @@ export class Targets {
   }
 
   addAll(others: Targets): void {
-    for (const [namespace, { isWhole, keys, tags }] of others.entries()) {
-      if (isWhole) this.addWhole(namespace);
-      for (const key of keys) this.addKey(namespace, key);
-      for (const tag of tags) this.addTag(namespace, tag);
-    }
+    for (const [namespace, targets] of others.entries()) this.addEntry(namespace, targets);
+  }
+
+  /** Adds one of the {@link entries} of other targets. */
+  addEntry(namespace: string, { isWhole, keys, tags }: Readonly<NamespaceTargets>): void {
+    if (isWhole) this.addWhole(namespace);
+    for (const key of keys) this.addKey(namespace, key);
+    for (const tag of tags) this.addTag(namespace, tag);
   }
 
   /** Names whole namespaces instead, if there are more targets than `max`. */

@@ -2,6 +2,7 @@
 // fingerprint that reveals schema changes.
 
 import type { Catalogue } from "../changes/schema-snapshot.js";
+import { keyKindSql } from "../sdk/query-board.js";
 import type { Database } from "./database.js";
 import type { MappedTable, OriginSettings } from "./origin-options.js";
 
@@ -11,6 +12,27 @@ export type CatalogueQuestion = {
   /** With `all`, the catalogue also tells of all other tables, after these. */
   readonly queries?: OriginSettings["queries"];
 };
+
+/**
+ * An aggregate over the rows of table `m`, as JSON. All groups are computed once, since a
+ * correlated subquery would scan a whole CTE for each table.
+ */
+function perTable(aggregate: string, from: string): string {
+  return `((SELECT jsonb_object_agg(place, value) FROM (
+    SELECT place, ${aggregate} AS value FROM ${from} GROUP BY place) groups) -> m.place::text)`;
+}
+
+const compositeFields = perTable(
+  "string_agg(concat(attrelid, '.', attnum, ':', a.xmin), ',' ORDER BY attrelid, attnum)",
+  `type JOIN pg_type t ON t.oid = type.oid AND t.typtype = 'c'
+    JOIN pg_attribute a ON attrelid = t.typrelid AND attnum > 0`,
+);
+const enumLabels = perTable(
+  "jsonb_agg(concat(e.oid, ':', e.enumlabel) ORDER BY e.oid)",
+  "type JOIN pg_enum e ON enumtypid = type.oid",
+);
+const storedParts = perTable("jsonb_agg(to_jsonb(s) - 'place' ORDER BY s.oid::bigint)", "stored s");
+const members = perTable("jsonb_agg(oid)", "member");
 
 /**
  * One row for each mapped table. `shape` has the versions (xmin) of all that describes its columns,
@@ -99,16 +121,11 @@ const pictures = `
     SELECT m.place, m.schema, m."table", m.oid::text AS oid,
       ARRAY(SELECT attname::text FROM pg_attribute
         WHERE attrelid = m.oid AND attnum > 0 AND NOT attisdropped ORDER BY attnum) AS columns,
-      COALESCE((SELECT jsonb_agg(jsonb_build_object('name', attname, 'kind', CASE
-            WHEN atttypid IN ('int2'::regtype, 'int4'::regtype, 'int8'::regtype) THEN 'number'
-            WHEN atttypid = 'uuid'::regtype THEN 'uuid'
-            -- By other collations, different texts may be equal.
-            WHEN atttypid IN ('text'::regtype, 'varchar'::regtype) AND collisdeterministic
-              THEN 'text' END) ORDER BY k.place)
+      COALESCE((SELECT jsonb_agg(jsonb_build_object('name', attname, 'kind', ${keyKindSql})
+          ORDER BY k.place)
         FROM pg_index i CROSS JOIN LATERAL
             unnest((indkey::int2[])[0 : indnkeyatts - 1]) WITH ORDINALITY k (number, place)
           JOIN pg_attribute a ON attrelid = indrelid AND attnum = k.number
-          LEFT JOIN pg_collation l ON l.oid = attcollation
         WHERE indrelid = m.oid AND indisprimary), '[]') AS key,
       concat_ws(' ', m.security,
         (SELECT string_agg(concat(attnum, ':', xmin), ',' ORDER BY attnum) FROM pg_attribute
@@ -117,13 +134,9 @@ const pictures = `
           ON attrelid = adrelid AND attnum = adnum AND attgenerated <> '' WHERE adrelid = m.oid),
         (SELECT string_agg(concat(oid, ':', xmin), ',' ORDER BY oid) FROM pg_policy
           WHERE polrelid = m.oid),
-        (SELECT string_agg(concat(attrelid, '.', attnum, ':', a.xmin), ','
-            ORDER BY attrelid, attnum)
-          FROM type JOIN pg_type t ON t.oid = type.oid AND t.typtype = 'c'
-          JOIN pg_attribute a ON attrelid = t.typrelid AND attnum > 0 WHERE type.place = m.place)
+        ${compositeFields} #>> '{}'
       ) AS shape,
-      ARRAY(SELECT concat(e.oid, ':', e.enumlabel) FROM type JOIN pg_enum e ON enumtypid = type.oid
-        WHERE type.place = m.place ORDER BY e.oid) AS labels,
+      ARRAY(SELECT jsonb_array_elements_text(${enumLabels})) AS labels,
       (SELECT concat_ws(' ', p.version, (SELECT string_agg(entry::text, ',' ORDER BY entry)
           FROM (SELECT r.oid FROM pg_publication_rel r
               WHERE prpubid = p.oid AND prrelid = ANY (its.tables)
@@ -131,11 +144,10 @@ const pictures = `
               WHERE t.oid = ANY (its.tables)) e (entry)))
         FROM publication p) AS publication,
       COALESCE((SELECT "isComplete" FROM publication), true) AS "isComplete",
-      COALESCE((SELECT jsonb_agg(to_jsonb(s) - 'place' ORDER BY s.oid::bigint) FROM stored s
-        WHERE s.place = m.place), '[]') AS parts
+      COALESCE(${storedParts}, '[]') AS parts
     FROM mapped m CROSS JOIN LATERAL (SELECT ARRAY(
       SELECT relid FROM pg_partition_ancestors(m.oid) a (relid)
-      UNION SELECT oid FROM member WHERE member.place = m.place) AS tables) its
+      UNION SELECT jsonb_array_elements_text(${members})::oid) AS tables OFFSET 0) its
   )`;
 
 const fingerprint =

@@ -51,7 +51,7 @@ export async function checkOrigin(
     // Without what the server lacks, the trial could only fail.
     const isPossible = !findings.some(({ isNeeded }) => isNeeded);
     if (isPossible) findings.push(...(await logFindings(parts)));
-    const others = areAllRead ? await queryFindings(database, settings.publication) : [];
+    const others = await queryFindings(database, settings);
     findings.push(...others);
     const problems = new Set(others.map(({ problem }) => problem));
     const ofTables =

@@ -8,6 +8,7 @@ import { Template } from "../changes/template.js";
 import type { ImportOptions } from "../importer/importer.js";
 import { oldAddressOf } from "../importer/old-address.js";
 import { namespaceNameProblem } from "../model/namespace-schema.js";
+import { parseDuration } from "../model/quantity.js";
 import { encodingHint, httpTargetOf } from "../sdk/http-target.js";
 import type { ConnectOptions } from "../sdk/options.js";
 import {
@@ -57,6 +58,8 @@ export type OriginOptions = WorkerOptions & {
    * or `true` for all in the publication. Default: none
    */
   readonly queries?: boolean | readonly string[] | undefined;
+  /** Cached queries go to the database while the worker lags by more than this. Default: "1s" */
+  readonly max_staleness?: number | string | undefined;
   /** HTTP services that namespaces with `origin=read_through` are loaded from, by namespace. */
   readonly services?: Readonly<Record<string, ServiceOptions>> | undefined;
   /** An old Redis to follow while applications move over, as by `cachectl import --follow`. */
@@ -95,6 +98,7 @@ export type OriginSettings = {
   readonly tables: readonly MappedTable[];
   /** Tables whose changes invalidate cached results of queries; undefined = none. */
   readonly queries?: "all" | readonly QualifiedTable[] | undefined;
+  readonly maxStalenessMs: number;
   readonly services: ReadonlyMap<string, ServiceSettings>;
   readonly import: ImportOptions | undefined;
   readonly connections: number;
@@ -229,6 +233,11 @@ const importSchema = z
     }
   });
 
+const maxStalenessSchema = z.preprocess(
+  (value) => (typeof value === "string" ? parseDuration(value) : value),
+  z.int("must be a duration from 500ms to 1m").min(500).max(60_000),
+);
+
 const originSchema = z
   .strictObject({
     ...workerFields,
@@ -236,6 +245,7 @@ const originSchema = z
     publication: identifier(nameMax).default("holdfast"),
     tables: tablesSchema.prefault({}),
     queries: queriesSchema.optional(),
+    max_staleness: maxStalenessSchema.default(1000),
     services: servicesSchema.prefault({}),
     import: importSchema.optional(),
     connections: z
@@ -268,6 +278,7 @@ export function originSettings(options: OriginOptions): OriginSettings {
     publication,
     tables,
     queries,
+    maxStalenessMs: fields.max_staleness,
     services,
     import: fields.import,
     connections,

@@ -80,7 +80,7 @@ export type OriginReports = {
 type Databases = { readonly primary: Database; readonly replicas: readonly Database[] };
 
 /** Connections for questions about the log, so that loads never delay an invalidation. */
-const followerConnections = 2;
+const followerConnections = 3;
 /** Pauses before the next attempt: short while another worker may end at any moment. */
 const waitingMs = 500;
 const failedMsMin = 250;
@@ -306,6 +306,9 @@ export class OriginWorker implements AsyncDisposable {
         invalidate: (targets, signal) => this.#invalidate(targets, signal),
         countItems: (namespace) => this.#countItems(namespace),
         clear: (doubtful, signal) => this.#clear(doubtful, signal),
+        onInvalidated: (tags) => {
+          this.#counts.invalidated += tags;
+        },
         onChanges: (rows) => {
           this.#counts.changes += rows;
         },

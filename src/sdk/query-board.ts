@@ -1,6 +1,6 @@
 // The contract between the PostgreSQL CDC worker and the query cache adapters: the tag names for
-// tables and rows, and the "board", a cache item in which the worker publishes the tables that it
-// tracks.
+// tables and rows, and the cache items through which they communicate. One is the "board", in which
+// the worker publishes the tables that it tracks.
 
 /** The namespace of the results and of the boards. */
 export const queriesName = "queries";
@@ -8,11 +8,24 @@ export const queriesName = "queries";
 /** How the values of a key's column become text: only such columns give rows tags of their own. */
 export type KeyKind = "number" | "text" | "uuid";
 
+/** SQL for the {@link KeyKind} of a pg_attribute row; NULL if equal values may differ as text. */
+export const keyKindSql = `CASE
+  WHEN atttypid IN ('int2'::regtype, 'int4'::regtype, 'int8'::regtype) THEN 'number'
+  WHEN atttypid = 'uuid'::regtype THEN 'uuid'
+  WHEN atttypid IN ('text'::regtype, 'varchar'::regtype)
+    AND (SELECT collisdeterministic FROM pg_collation WHERE oid = attcollation) THEN 'text' END`;
+
+export type KeyColumn = readonly [column: string, kind: KeyKind];
+
 export type FollowedTable = {
   /** Changes when the table's columns or row visibility change. */
   readonly version: string;
   /** The columns of the primary key; none = its rows have no tags of their own. */
-  readonly key: readonly (readonly [column: string, kind: KeyKind])[];
+  readonly key: readonly KeyColumn[];
+  /** Other columns whose values have tags, the most selective first. */
+  readonly columns: readonly KeyColumn[];
+  /** With row-level security: the table's owner, if the policies do not apply to that role. */
+  readonly exemptOwner?: string | null;
   /**
    * With row-level security: the tables that its policies read, or "any" if they call functions.
    */
@@ -33,6 +46,12 @@ export type ViewParts = {
 
 /** The tables of a database. It expires when no worker renews it. */
 export type QueryBoard = {
+  /** A hash of the other fields. */
+  readonly id: string;
+  /** Changes with the definition of any table or view. */
+  readonly schemaVersion: string;
+  /** Tables that have no cached results, with their {@link FollowedTable.changes}. */
+  readonly uncached: Readonly<Record<string, FollowedTable["changes"]>>;
   /** Whether the worker also waits for replicas. */
   readonly hasReplicas: boolean;
   /** By {@link tableName}. A string is the reason why that table cannot be tracked. */
@@ -41,6 +60,35 @@ export type QueryBoard = {
   /** The names of the database's own functions that may write: the VOLATILE ones. */
   readonly writers: readonly string[];
 };
+
+/** Entries of {@link QueryBoard.tables} that adapters act on. */
+export const pausedReason = "changes often and had no readers; caching resumes in a few seconds";
+export const partitionReason = "is a partition; query its parent table instead";
+
+/** While this item exists, all commits older than `maxStalenessMs` are invalidated. */
+export type Heartbeat = {
+  /** The id of the current board; null = writers must wait, but readers may not use the cache. */
+  readonly board: string | null;
+  readonly maxStalenessMs: number;
+};
+
+/** How often the heartbeat is written, and read. */
+export const heartbeatMs = 250;
+
+/** A position after every commit so far, including asynchronous ones. */
+export const walEndQuery = "SELECT pg_current_wal_insert_lsn()::text AS at";
+
+/**
+ * Commits an empty message unless the WAL is flushed up to `$1`. PostgreSQL streams only what is
+ * flushed, and a quiet server may not flush for many seconds. The worker must not wait for a
+ * standby, whereas an application's setting is never weakened.
+ */
+export function flushWalQuery(by: "worker" | "application"): string {
+  const isLocal = by === "worker" ? "true" : "current_setting('synchronous_commit') = 'off'";
+  return `SELECT pg_logical_emit_message(true, 'holdfast', '')::text AS at,
+    CASE WHEN ${isLocal} THEN set_config('synchronous_commit', 'local', true) END AS mode
+    WHERE pg_current_wal_flush_lsn() < $1::text::pg_lsn`;
+}
 
 /** Identifies a database among those that share the cache. Worker and application both run it. */
 export const databaseIdQuery = `SELECT system_identifier::text || '.' || (
@@ -52,6 +100,20 @@ export function boardKey(database: string): string {
 }
 export function positionKey(database: string): string {
   return `position of ${database}`;
+}
+export function heartbeatKey(database: string): string {
+  return `heartbeat of ${database}`;
+}
+
+/**
+ * Keys that applications renew while they cache queries on a table, or wait for the position. They
+ * only affect performance.
+ */
+export function readersKey(database: string, table: string): string {
+  return `readers of ${database} ${table}`;
+}
+export function writersKey(database: string): string {
+  return `writers of ${database}`;
 }
 
 export function tableName(schema: string, table: string): string {
@@ -71,4 +133,19 @@ export function wholeTag(database: string, table: string): string {
 /** The tag of results that depend on one row. */
 export function rowTag(database: string, table: string, key: readonly string[]): string {
   return `${tableTag(database, table)} =${key.join("/")}`;
+}
+
+/** The tag of all results that select by a column, for changes whose old value the WAL lacks. */
+export function columnTag(database: string, table: string, column: string): string {
+  return `${tableTag(database, table)} ${column}`;
+}
+
+/** The tag of results that select one value. @param column its {@link columnTag} */
+export function valueTag(column: string, value: string): string {
+  return `${column}=${value}`;
+}
+
+/** Every result that reads the table has one of these tags. */
+export function tableWideTags(database: string, table: string): readonly string[] {
+  return [tableTag(database, table), wholeTag(database, table)];
 }

@@ -88,8 +88,6 @@ describe.skipIf(isMissing)("cached queries of Drizzle", () => {
     };
     expect(await why(() => db.select({ at: sql`now()` }).from(users))).toContain("it calls now");
     expect(await why(() => db.select().from(users).for("update"))).toContain("it locks rows");
-    expect(await why(() => db.select().from(names))).toContain("public.names is a view");
-    expect(await why(() => db.execute("SELECT * FROM users"))).toContain("the SQL FROM");
     const off = () => db.select().from(users).$withCache(false);
     expect(await why(off)).toContain("the option fresh is set");
   });

@@ -47,6 +47,8 @@ type Query = (from: Kysely<Database>) => { execute(): Promise<unknown> };
 export const kyselyQueries: Readonly<Record<string, Query>> = {
   "all types": (from) => from.selectFrom("person").selectAll().orderBy("id"),
   "a row by its key": (from) => from.selectFrom("person").selectAll().where("id", "=", 1),
+  "a view": (from) => from.selectFrom("names").selectAll(),
+  "raw SQL": (from) => ({ execute: async () => (await sql`TABLE pet`.execute(from)).rows }),
   "no row": (from) => from.selectFrom("person").selectAll().where("id", "=", 99),
   "a self join": (from) =>
     from

@@ -54,7 +54,7 @@ describe.skipIf(isMissing)("cached queries of Kysely", () => {
     const all = async () => [await one(1), await one(3), await pets()];
     await all();
     expect(await scene.outcomes(all)).toEqual(["hit", "hit", "hit"]);
-    await scene.postgres.sql("UPDATE person SET first_name = 'Jen' WHERE id = 1");
+    await scene.change("UPDATE person SET first_name = 'Jen' WHERE id = 1");
     await eventually(async () => expect(await one(1)).toMatchObject([{ first_name: "Jen" }]));
     expect(await scene.outcomes(all)).toEqual(["hit", "hit", "hit"]);
     await scene.postgres.sql("DELETE FROM person WHERE id = 2");
@@ -91,12 +91,7 @@ describe.skipIf(isMissing)("cached queries of Kysely", () => {
     expect(await why(person.select((eb) => eb.fn("random").as("r")))).toContain("it calls random");
     expect(await why(person.selectAll().forUpdate())).toContain("it locks rows");
     expect(await why(person.selectAll().where("born", ">", "now" as never))).toContain('"now"');
-    expect(await why(db.selectFrom("names").selectAll())).toContain("public.names is a view");
     expect(await why(db.selectFrom("secret").selectAll())).toContain("row-level security");
-    const raw = sql`SELECT count(*) FROM person`;
-    expect(await why({ execute: () => raw.execute(db) })).toContain(
-      "it is raw SQL: name its tables",
-    );
   });
 
   it("takes options for a query: tables, tags, a time to live, and fresh results", async () => {

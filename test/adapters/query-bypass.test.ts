@@ -1,17 +1,14 @@
 // Queries that must never be cached: those on a pinned connection, and those with a node that the
 // adapter does not understand.
 import { createRequire } from "node:module";
-import { eq, type SQL, type SQLChunk, sql } from "drizzle-orm";
 import { drizzle } from "drizzle-orm/node-postgres";
-import { customType, integer, PgDialect, pgTable, QueryBuilder } from "drizzle-orm/pg-core";
+import { integer, pgTable } from "drizzle-orm/pg-core";
 import { Kysely, PostgresDialect, sql as raw } from "kysely";
 import pg from "pg";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { holdfastCache } from "../../src/adapters/drizzle.js";
 import { cached, holdfastCache as cachedDialect } from "../../src/adapters/kysely.js";
 import * as prisma from "../../src/adapters/prisma.js";
-import { type DrizzleDialect, DrizzleQueries } from "../../src/adapters/query/drizzle-nodes.js";
-import { describe as describeKysely } from "../../src/adapters/query/kysely-nodes.js";
 import { PrismaTables } from "../../src/adapters/query/prisma-models.js";
 import { eventually } from "../eventually.js";
 import { noPostgres, postgresPrograms } from "../origin/own-postgres.js";
@@ -23,8 +20,7 @@ const isMissing = postgresPrograms() === undefined;
 if (isMissing) process.stderr.write(`skipped: queries on pinned connections; ${noPostgres}\n`);
 
 const items = pgTable("items", { id: integer() });
-const others = pgTable("others", { id: integer() });
-type Tables = Record<"items" | "others", { id: number }>;
+type Tables = Record<"items", { id: number }>;
 
 describe.skipIf(isMissing)("a connection", () => {
   let scene: QueryScene;
@@ -117,6 +113,18 @@ describe.skipIf(isMissing)("a connection", () => {
     }
   });
 
+  it.each(["pool", "ORM"])("keeps a transaction that was begun on the %s", async (where) => {
+    const own = new pg.Pool({ connectionString: scene.postgres.url, max: 1, idleTimeoutMillis: 0 });
+    onTestFinished(() => own.end());
+    const db = holdfastCache(scene.cache, drizzle(own), scene.options);
+    if (where === "ORM") await untilHit(() => db.select().from(items));
+    await (where === "ORM" ? db.execute("BEGIN") : own.query("BEGIN"));
+    await own.query("INSERT INTO items VALUES (5)");
+    expect(await db.select().from(items)).toHaveLength(2);
+    await own.query("ROLLBACK");
+    expect(await db.select().from(items)).toHaveLength(1);
+  });
+
   it("pinned by another copy of Kysely never uses the cache", async () => {
     const other = createRequire(import.meta.url)("kysely") as typeof import("kysely");
     expect(other.Kysely).not.toBe(Kysely);
@@ -181,154 +189,6 @@ describe.skipIf(isMissing)("a connection", () => {
     }
     await db.$disconnect();
   });
-});
-
-describe("the walker of Drizzle", () => {
-  const dialect = new PgDialect();
-  const queries = new DrizzleQueries(dialect as unknown as DrizzleDialect);
-  const db = new QueryBuilder(dialect);
-  const described = (query: { getSQL(): SQL }) =>
-    queries.describe(dialect.sqlToQuery(query.getSQL()));
-  const all = () => db.select().from(items);
-  const positions: Record<string, (part: SQL<number>) => { getSQL(): SQL }> = {
-    field: (part) => db.select({ part }).from(items),
-    "grouped field": (part) => db.select({ group: { part } }).from(items),
-    "aliased field in a group": (part) => db.select({ group: { part: part.as("p") } }).from(items),
-    where: (part) => all().where(eq(items.id, part)),
-    join: (part) => all().innerJoin(pgTable("third", { id: integer() }), eq(items.id, part)),
-    having: (part) => all().having(eq(items.id, part)),
-    "group by": (part) => all().groupBy(part),
-    "order by": (part) => all().orderBy(part),
-    "distinct on": (part) => db.selectDistinctOn([part]).from(items),
-    limit: (part) => all().limit(part as never),
-    offset: (part) => all().offset(part as never),
-    union: (part) => all().union(db.select({ id: part }).from(items)),
-    "limit of a union": (part) =>
-      all()
-        .union(all())
-        .limit(part as never),
-    subquery: (part) => db.select().from(all().where(eq(items.id, part)).as("sub")),
-    "custom type": (part) => {
-      const id = customType<{ data: number }>({ dataType: () => "int", toDriver: () => part })();
-      const table = pgTable("items", { id });
-      return db.select().from(table).where(eq(table.id, 1));
-    },
-  };
-
-  it.each(Object.entries(positions))("sees a table or an unknown node in: %s", (_name, queryOf) => {
-    const { reads, gap } = described(queryOf(sql`(select count(*) from ${others})`));
-    expect([reads?.some(({ table }) => table === "others"), gap]).toEqual([true, undefined]);
-    class Future {
-      readonly source = others;
-    }
-    Object.assign(Future, { [Symbol.for("drizzle:entityKind")]: "Future" });
-    expect(described(queryOf(sql`${new Future()}`)).bypass).toContain("Future");
-    expect(described(queryOf(sql`${sql.identifier("mine")}()`)).gap).toContain("interpolated");
-  });
-
-  it("bypasses a clause that it does not know", () => {
-    const query = all();
-    Object.assign(query._.config, { window: sql`w` });
-    expect(described(query).bypass).toContain('"window"');
-  });
-});
-
-describe("a raw expression is judged as a whole, however it is split", () => {
-  const dialect = new PgDialect();
-  const queries = new DrizzleQueries(dialect as unknown as DrizzleDialect);
-  const kysely = new Kysely<Tables>({ dialect: new PostgresDialect({ pool: {} as pg.Pool }) });
-  /** T is a table, C a column, N a name, V a value and Q a subquery. */
-  const gapsOf = (words: readonly string[], isSource: boolean) => {
-    const builder = new QueryBuilder(dialect);
-    const parts = { T: others, C: items.id, N: sql.identifier("n"), V: sql.param(1) };
-    const chunks: Record<string, SQLChunk> = { ...parts, Q: builder.select().from(others) };
-    const one = sql.join(
-      words.map((word) => chunks[word] ?? sql.raw(word)),
-      sql.raw(" "),
-    );
-    const query = builder.select({ v: isSource ? sql`1` : one }).from(isSource ? one : items);
-    const nodes: Record<string, unknown> = {
-      ...{ T: raw.table("others"), C: raw.ref("id"), N: raw.id("n"), V: 1 },
-      Q: kysely.selectFrom("others").select("id"),
-    };
-    const two = raw.join(
-      words.map((word) => nodes[word] ?? raw.raw(word)),
-      raw.raw(" "),
-    );
-    const built = isSource
-      ? kysely.selectFrom(raw`${two}`.as("s")).selectAll()
-      : kysely.selectFrom("items").select(two.as("v"));
-    return [
-      queries.describe(dialect.sqlToQuery(query.getSQL())).gap !== undefined,
-      describeKysely(built.compile()).read?.gap !== undefined,
-    ];
-  };
-  /** With a fragment for each word, and with one for all text between two parts. */
-  const gaps = (text: string, isSource: boolean) => {
-    const splits = [text.split(" "), text.split(/\b([TCNVQ])\b/)];
-    return [...new Set(splits.flatMap((words) => gapsOf(words, isSource)))];
-  };
-
-  it.each([
-    ["( select 1 from T u join T p on p.a = u.a , hidden )", true],
-    ["( select 1 from T u join T p on ( p.a = u.order ) , hidden )", true],
-    ["( select 1 from T N , N )", true],
-    ["( select 1 from Q q , hidden )", true],
-    ["( select 1 from ( hidden cross join T ) )", true],
-    ["mine ( V )", true],
-    ["N ( V )", true],
-    ["mine Q", true],
-    ["C in ( V , V )", false],
-    ["case when C = V then ( V ) end", false],
-    ["C is distinct from V or exists Q", false],
-    ["( select a , b from T u , T p join lateral Q q on f in ( 1 , 2 ) order by a , b )", false],
-  ])("%s", (text, hasGap) => expect(gaps(text, false)).toEqual([hasGap]));
-
-  it.each([
-    ["hidden", true],
-    ["T u join T p on true , hidden", true],
-    ["unnest ( V ) u , hidden", true],
-    ["generate_series ( V , V )", false],
-    ["( values ( 1 ) , ( 2 ) )", false],
-  ])("after FROM: %s", (text, hasGap) => expect(gaps(text, true)).toEqual([hasGap]));
-});
-
-it("the walker of Kysely bypasses an unknown node in the place of any other", () => {
-  const db = new Kysely<Tables>({ dialect: new PostgresDialect({ pool: {} as pg.Pool }) });
-  const compiled = db
-    .with("some", (from) => from.selectFrom("others").select("id").limit(3))
-    .selectFrom("items")
-    .innerJoin("some", "some.id", "items.id")
-    .select((eb) => [eb.fn.count("items.id").over().as("n"), raw`${eb.val(1)} + 1`.as("two")])
-    .where("items.id", "in", (eb) => eb.selectFrom("others").select("others.id"))
-    .groupBy("items.id")
-    .orderBy("items.id")
-    .compile();
-  let variants = 0;
-  // Each variant has a text of its own, since descriptions are remembered by their text.
-  const readOf = (query: unknown) =>
-    describeKysely({ ...compiled, sql: `${compiled.sql} limit ${++variants}`, query }).read;
-  expect(readOf(compiled.query)).toMatchObject({ gap: undefined, bypass: undefined });
-  const missed: string[] = [];
-  const visit = (node: Record<string, unknown>, root: unknown): void => {
-    for (const [name, value] of Object.entries(node)) {
-      if (typeof value !== "object" || value === null) continue;
-      const child = value as { kind?: string };
-      const { kind } = child;
-      if (kind !== undefined) {
-        child.kind = "FutureNode";
-        if (readOf(root)?.bypass === undefined) missed.push(`${node["kind"]}.${name}: ${kind}`);
-        child.kind = kind;
-      }
-      // These only name a table.
-      if (!/^(?:Table|Reference|CommonTableExpressionName)Node$/.test(`${kind}`))
-        visit(child, root);
-    }
-  };
-  const copy = JSON.parse(JSON.stringify(compiled.query));
-  visit(copy, copy);
-  expect(missed).toEqual([]);
-  expect(variants).toBeGreaterThan(30);
 });
 
 it("the walker of Prisma bypasses unknown arguments at any depth", () => {

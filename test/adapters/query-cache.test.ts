@@ -45,7 +45,7 @@ describe.skipIf(isMissing)("cached queries", () => {
   };
 
   beforeAll(async () => {
-    scene = await QueryScene.start(schema);
+    scene = await QueryScene.start(schema, "5s");
     db = open(scene.postgres.url);
   });
   afterAll(async () => {
@@ -70,8 +70,7 @@ describe.skipIf(isMissing)("cached queries", () => {
   it("follow what row-level security looks at, too", async () => {
     const app = open(scene.postgres.url.replace("holdfast@", "app@"), { scope: "app" });
     const notes = async () => (await app.selectFrom("notes").select("id").execute()).length;
-    await notes();
-    expect(await scene.outcomes(notes)).toEqual(["hit"]);
+    await eventually(async () => expect(await scene.outcomes(notes)).toEqual(["hit"]));
     expect(await notes()).toBe(1);
     await scene.postgres.sql("INSERT INTO members VALUES (2, 'app')");
     await eventually(async () => expect(await notes()).toBe(2));
@@ -86,8 +85,7 @@ describe.skipIf(isMissing)("cached queries", () => {
   });
 
   it("are served while the database is away, and right once it is back", async () => {
-    await first();
-    expect(await scene.outcomes(first)).toEqual(["hit"]);
+    await eventually(async () => expect(await scene.outcomes(first)).toEqual(["hit"]));
     await scene.postgres.crash();
     expect(await first()).toBe("old");
     // No worker can follow the database by then.
@@ -108,7 +106,7 @@ describe.skipIf(isMissing)("cached queries", () => {
     await scene.leave();
     await eventually(async () => {
       expect(await scene.outcomes(first)).toEqual([
-        "database: the origin worker for this database has stopped reporting",
+        "database: the origin worker for this database is behind or has stopped",
       ]);
     });
     await scene.postgres.sql("UPDATE users SET name = 'unseen' WHERE id = 1");

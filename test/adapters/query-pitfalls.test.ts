@@ -67,7 +67,7 @@ describe.skipIf(isMissing)("pitfalls of cached queries", () => {
   const follows = async (run: () => PromiseLike<unknown>, id: number) => {
     await untilHit(run);
     const name = `change ${++changes}`;
-    await scene.postgres.sql(`UPDATE items SET name = '${name}' WHERE id = ${id}`);
+    await scene.change(`UPDATE items SET name = '${name}' WHERE id = ${id}`);
     await eventually(async () => expect(JSON.stringify(await run())).toContain(name));
   };
   let db: ReturnType<typeof newDrizzle>;
@@ -136,12 +136,13 @@ describe.skipIf(isMissing)("pitfalls of cached queries", () => {
     await eventually(async () => expect(await ids()).toEqual([{ id: 1 }]));
   });
 
-  it("caches nothing of a table that is named in SQL after a call", async () => {
-    const both = "unnest(array[1, 2]) u, items i";
-    const byKysely = kysely.selectFrom(raw.raw(both) as never).select(raw`count(*)`.as("n"));
-    const byDrizzle = () => db.select({ n: sql`count(*)` }).from(sql.raw(both));
-    expect(await outcomeOf(byDrizzle)).toContain("names a table in SQL");
-    expect(await outcomeOf(() => through(byKysely))).toContain("names a table in SQL");
+  it("follows a subquery as it was built, also in a group of fields", async () => {
+    await follows(() => {
+      const base = db.select().from(items).$dynamic();
+      const names = sql`(select string_agg(name, '') from ${base.as("every")})`;
+      base.where(eq(items.id, 1));
+      return db.select({ group: { names } }).from(items).where(eq(items.id, 1));
+    }, 9);
   });
 
   it("reads what the process wrote through another pool, or by a function", async () => {
@@ -176,12 +177,12 @@ describe.skipIf(isMissing)("pitfalls of cached queries", () => {
 
   it("does not overlook a table that SQL text names", async () => {
     const byText = [
-      () => db.select({ id: sql`id` }).from(sql`items`),
-      () => db.select({ id: sql`id` }).from(sql`${sql.identifier("items")}`),
+      () => db.select({ name: sql`name` }).from(sql`items`),
+      () => db.select({ name: sql`name` }).from(sql`${sql.identifier("items")}`),
       () => through(kysely.selectFrom(raw<Row>`items`.as("i")).selectAll()),
       () => through(kysely.selectFrom(raw.id<Row>("items").as("i")).selectAll()),
     ];
-    for (const run of byText) expect(await outcomeOf(run)).toContain("it names a table in SQL");
+    for (const run of byText) await follows(run, 4);
     const part = db.$with("part").as(db.select().from(items));
     await follows(() => db.with(part).select().from(part), 4);
   });
@@ -201,8 +202,8 @@ describe.skipIf(isMissing)("pitfalls of cached queries", () => {
     }
     const whole = (table: keyof Tables, more: QueryOptions = {}) =>
       outcomeOf(() => through(kysely.selectFrom(table).selectAll(), { tables, ...more }));
-    expect(await whole("recent")).toContain("public.today calls now");
-    expect(await whole("mine")).toContain("public.mine reads a setting");
+    expect(await whole("recent")).toContain("CURRENT_DATE");
+    expect(await whole("mine")).toContain("it reads a setting");
     expect(await whole("frozen")).toContain("is a materialized view");
     expect(await whole("timed", { scope: "a" })).toContain("public.timed calls now");
   });

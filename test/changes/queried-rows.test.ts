@@ -2,11 +2,11 @@
 import { expect, it } from "vitest";
 import { ChangeFeed } from "../../src/changes/change-feed.js";
 import { snapshotOf } from "../../src/changes/log-position.js";
-import { QueriedRows } from "../../src/changes/queried-rows.js";
+import { type QueriedColumn, QueriedRows } from "../../src/changes/queried-rows.js";
 import type { RowChange } from "../../src/changes/table-mapping.js";
 
-function tagsAfter(changes: readonly RowChange[]): string[] {
-  const table = { namespace: "queries", any: "any", all: "all", key: ["id"] };
+function tagsAfter(changes: readonly RowChange[], columns: QueriedColumn[] = []): string[] {
+  const table = { namespace: "queries", any: "any", all: "all", key: ["id"], columns };
   const rows = new QueriedRows({ ...table, tagOf: (key) => `row ${key.join()}` });
   const feed = new ChangeFeed({ from: 10n, replicas: 0 });
   feed.begin(7, 99n);
@@ -29,4 +29,14 @@ it("names the rows before and after a change, and all rows where it cannot", () 
   }));
   expect(tagsAfter(many)).toContain("all");
   expect(tagsAfter(many)).not.toContain("row 499");
+});
+
+it.each([
+  ["1", ["org 1", "org 2"]],
+  [null, ["org 2"]],
+  [undefined, ["every org", "org 2"]],
+])("names the values of a column that changes from %s", (org, tags) => {
+  const column = { name: "org", all: "every org", tagOf: (value: string) => `org ${value}` };
+  const change = { before: { id: "1", org }, after: { id: "1", org: "2" } };
+  expect(tagsAfter([change], [column])).toEqual(["any", "row 1", ...tags]);
 });

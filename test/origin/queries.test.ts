@@ -57,6 +57,7 @@ describe.skipIf(isMissing)("a worker for cached queries", () => {
       cache: node.address,
       postgres: postgres.url,
       queries: true,
+      max_staleness: "1m",
     });
     await eventually(async () => expect(await board()).toBeDefined());
   });
@@ -91,13 +92,18 @@ describe.skipIf(isMissing)("a worker for cached queries", () => {
 
   it("says which tables it follows, and why not the others", async () => {
     const tables = (await board())?.tables;
-    expect(tables).toEqual({
+    expect(tables).toMatchObject({
       "public.orgs": {
         key: [["id", "number"]],
         version,
         changes: ["public.users"],
       },
-      "public.users": { key: [["id", "number"]], version, changes: [] },
+      "public.users": {
+        key: [["id", "number"]],
+        columns: [["org", "number"]],
+        version,
+        changes: [],
+      },
       "shop.orders": {
         key: [
           ["number", "text"],
@@ -145,7 +151,7 @@ describe.skipIf(isMissing)("a worker for cached queries", () => {
   it("names a new table once it follows it, and empties nothing for it", async () => {
     await results().set("kept", 1);
     await postgres.sql("CREATE TABLE notes (id uuid PRIMARY KEY); INSERT INTO orgs VALUES (77)");
-    const expected = { key: [["id", "uuid"]], version, changes: [] };
+    const expected = { key: [["id", "uuid"]], columns: [], version, changes: [] };
     await eventually(async () => {
       expect((await board())?.tables["public.notes"]).toEqual(expected);
     });
@@ -175,7 +181,8 @@ describe.skipIf(isMissing)("a worker for cached queries", () => {
     const first = await cures();
     expect(first).toEqual([
       'ALTER TABLE "public"."b" REPLICA IDENTITY FULL;',
-      'CREATE PUBLICATION "holdfast" FOR ALL TABLES WITH (publish_via_partition_root = true);',
+      'CREATE PUBLICATION "holdfast" FOR TABLE "public"."a", "public"."b" ' +
+        "WITH (publish_via_partition_root = true);",
     ]);
     for (const cure of first) await client.query(cure);
     expect(await cures()).toEqual([]);
@@ -184,8 +191,13 @@ describe.skipIf(isMissing)("a worker for cached queries", () => {
     await client.query(`CREATE TABLE c (id int PRIMARY KEY DEFERRABLE);
       CREATE TABLE d (id int) PARTITION BY LIST (id); CREATE TABLE d1 PARTITION OF d DEFAULT`);
     for (const cure of await cures()) await client.query(cure);
-    await client.query("UPDATE c SET id = 1; DELETE FROM d");
-    expect(await cures()).toEqual([]);
+    await client.query(`CREATE TABLE d2 PARTITION OF d FOR VALUES IN (2); CREATE TABLE e (id int);
+      UPDATE c SET id = 1; DELETE FROM d; DELETE FROM e; DROP TABLE e;
+      ALTER TABLE a ADD org_id int`);
+    expect(await cures()).toEqual([
+      '-- give "public"."d" a primary key',
+      'ALTER TABLE "public"."a" REPLICA IDENTITY FULL;',
+    ]);
     await client.end();
   });
 });

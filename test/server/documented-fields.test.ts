@@ -234,7 +234,7 @@ describe("with a local cluster", () => {
       ...{ cache: local(ports.base), ...credentials(), http: local(ports.base + 183) },
       endpoints_only: true,
       ...{ postgres: postgres.url, replicas: [], publication: "cached", slot: "cache" },
-      ...{ tables: { users }, queries: true, services: { prices: service } },
+      ...{ tables: { users }, queries: true, max_staleness: "2s", services: { prices: service } },
       ...{ connections: 2, inspect: true, name: "worker" },
       import: { url: `redis://${local(redis.port)}`, databases: [0] },
     };

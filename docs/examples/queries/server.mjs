@@ -24,7 +24,7 @@ const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL });
 const cache = await connect({ near: { maxBytes: "64mb", namespaces: ["queries"] } });
 const schema = { teams, users, teamMembers, userTeam };
 const explain = process.env.EXPLAIN ? (line) => console.error(line) : undefined;
-const db = drizzle(pool, { schema, cache: holdfastCache(cache, { explain }) });
+const db = holdfastCache(cache, drizzle(pool, { schema }), { explain });
 
 const app = Fastify();
 const params = { type: "object", properties: { id: { type: "integer" } } };

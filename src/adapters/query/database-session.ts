@@ -4,8 +4,11 @@
 import { databaseIdQuery } from "../../sdk/query-board.js";
 import { codeChangesSettings, setCommand } from "./sql-words.js";
 
-/** Runs SQL on a connection of the application, outside of transactions. */
-export type Ask = (sql: string) => Promise<readonly Readonly<Record<string, unknown>>[]>;
+/** Runs SQL on a connection of the application. */
+export type Ask = (
+  sql: string,
+  values?: readonly string[],
+) => Promise<readonly Readonly<Record<string, unknown>>[]>;
 
 export type SessionFacts = {
   /** The database id, as workers compute it. */
@@ -13,6 +16,8 @@ export type SessionFacts = {
   /** Where tables without a schema are looked for. */
   readonly schemas: readonly string[];
   readonly isReplica: boolean;
+  readonly role: string;
+  readonly bypassesRowSecurity: boolean;
   /** All of it as text. */
   readonly text: string;
 };
@@ -40,10 +45,11 @@ const mayChangeSetting = `set_config|${setCommand.replaceAll("\\b", "\\y")}`;
 const functionBody = String.raw`CASE WHEN prosrc <> '' THEN prosrc
   ELSE regexp_replace(pg_get_functiondef(oid), $re$\n SET [^\n]*$re$, '', 'g') END`;
 /** Objects with lower ids belong to PostgreSQL itself. */
-const firstUserOid = 16_384;
+export const firstUserOid = 16_384;
 
 const question = `SELECT (${databaseIdQuery}) AS "id", pg_is_in_recovery()::text AS "replica",
-  array_to_json(current_schemas(false))::text AS "schemas",
+  array_to_json(current_schemas(false))::text AS "schemas", current_user::text AS "role",
+  (SELECT rolsuper OR rolbypassrls FROM pg_roles WHERE rolname = current_user)::text AS "exempt",
   concat_ws(' ', current_user, session_user, (SELECT string_agg(name || '=' || setting, ' ' ORDER BY
     name) FROM pg_settings WHERE name IN (${settings.map((name) => `'${name}'`).join(", ")})))
     AS "state", (SELECT json_agg(json_build_array(lower(proname), body))::text
@@ -117,18 +123,20 @@ export class DatabaseSession {
   async #refresh(now: number): Promise<void> {
     try {
       const [row = {}] = await this.#ask(question);
-      const { id, replica, schemas, state } = row;
+      const { id, replica, schemas, state, role, exempt } = row;
       const bodies = JSON.parse(`${row["setters"] ?? "[]"}`) as [name: string, body: string][];
       this.#setters = bodies.filter(([, body]) => codeChangesSettings(body)).map(([name]) => name);
       this.noteCalls(this.#called);
       const kinds = samples.map((_sample, at) => kindOf(row[`v${at}`]));
-      const text = JSON.stringify([id, replica, schemas, state, kinds]);
+      const text = JSON.stringify([id, replica, schemas, state, exempt, kinds]);
       if (this.#facts === undefined) this.#trouble = undefined;
       if (this.#facts !== undefined && this.#facts.text !== text) this.#noteChange(text, now);
       this.#facts = {
         database: `${id}`,
         schemas: JSON.parse(`${schemas}`) as string[],
         isReplica: replica === "true",
+        role: `${role}`,
+        bypassesRowSecurity: exempt === "true",
         text,
       };
       this.#nextAt = now + validMs;

@@ -1,7 +1,7 @@
-// The object passed as Drizzle's `cache` option. Drizzle never gives it the database object, but
-// every driver finishes with `db.$client = client`, which a setter intercepts. An application may
-// load several copies of Drizzle, so the setter is installed, non-enumerable, on Object.prototype
-// until that assignment, which usually happens within the same call.
+// The object passed as Drizzle's `cache` option, a deprecated call form. Drizzle never gives it the
+// database object, but every driver finishes with `db.$client = client`, which a setter intercepts.
+// An application may load several copies of Drizzle, so the setter has to be on Object.prototype.
+// It is removed at that assignment, or else in the next microtask.
 
 /** The argument of `db.$cache.invalidate`. */
 export type Invalidation = {
@@ -20,6 +20,10 @@ export type DrizzleOption = {
 /** Wraps a database object, and returns how its results are invalidated. */
 type Wrap = (db: object) => DrizzleOption["onMutate"];
 type Holder = { cache?: object | undefined; readonly options?: { cache?: object | undefined } };
+
+const unusedOption =
+  "Drizzle's cache option has no effect in Drizzle 1.0, or if it is passed after an await; " +
+  "use holdfastCache(cache, drizzle(pool))";
 
 const wraps = new WeakMap<object, (db: object) => void>();
 /** Options that no database object has taken yet. */
@@ -45,24 +49,24 @@ const listening: PropertyDescriptor = {
 export function drizzleOption(wrap: Wrap): DrizzleOption {
   let invalidate: DrizzleOption["onMutate"] | undefined;
   let isWaiting = true;
-  let hasWarned = false;
+  const stopWaiting = (): void => {
+    if (isWaiting && --waiting === 0) Reflect.deleteProperty(Object.prototype, "$client");
+    isWaiting = false;
+  };
   const option: DrizzleOption = {
-    // Only a session that was not found asks.
-    strategy: () => {
-      const text = "Drizzle's cache option has no effect; use holdfastCache(cache, drizzle(pool))";
-      if (!hasWarned) process.emitWarning(text, "HoldfastWarning");
-      hasWarned = true;
-      return "explicit";
-    },
+    strategy: () => "explicit",
     get: async () => undefined,
     put: async () => undefined,
     onMutate: async (targets) => invalidate?.(targets),
   };
   waiting++;
   Reflect.defineProperty(Object.prototype, "$client", listening);
+  queueMicrotask(() => {
+    if (isWaiting) process.emitWarning(unusedOption, "HoldfastWarning");
+    stopWaiting();
+  });
   wraps.set(option, (db) => {
-    if (isWaiting && --waiting === 0) Reflect.deleteProperty(Object.prototype, "$client");
-    isWaiting = false;
+    stopWaiting();
     invalidate = wrap(db);
   });
   return option;

@@ -2,10 +2,12 @@
 // it needs one.
 
 import type { CacheSource } from "../item-source.js";
-import { type Described, describe } from "./kysely-nodes.js";
-import { QueryCache } from "./query-cache.js";
-import type { QueryCacheOptions, TableUse } from "./query-types.js";
+import type { Ask } from "./database-session.js";
+import { QueryCache, writesOf } from "./query-cache.js";
+import type { QueryCacheOptions, Write } from "./query-types.js";
 import type { ValueClass } from "./result-codec.js";
+import { beginsTransaction, classify, endsWithCommit } from "./sql-words.js";
+import type { InTransaction } from "./statement-analysis.js";
 
 /** The parts of Kysely's interfaces that matter here, as versions 0.27 to 0.29 have them. */
 type Compiled = {
@@ -17,6 +19,10 @@ type Rows = { readonly rows: unknown[] };
 export type Connection = {
   executeQuery(query: Compiled, ...more: unknown[]): Promise<Rows>;
   streamQuery(query: Compiled, ...more: unknown[]): AsyncIterableIterator<Rows>;
+  /** Since Kysely 0.29, for queries with an abort signal. */
+  collectSessionInfo?(): Promise<void>;
+  cancelQuery?(lend: Lend): Promise<void>;
+  killSession?(lend: Lend): Promise<void>;
 };
 export type Compiler = { compileQuery(...args: unknown[]): Compiled };
 /** Does work with a real connection of the pool. */
@@ -42,6 +48,21 @@ class Intervals implements ValueClass {
   }
 }
 
+/** The cache's own queries, which are not tracked. */
+const internalQueries = new WeakSet<Compiled>();
+
+export function askOn(connection: Connection): Ask {
+  return async (sql, parameters = []) => {
+    const query = {
+      sql,
+      parameters,
+      query: { kind: "RawNode", sqlFragments: [sql], parameters: [] },
+    };
+    internalQueries.add(query);
+    return (await connection.executeQuery(query)).rows as Record<string, unknown>[];
+  };
+}
+
 /** The cache of one pool. */
 export function kyselyCache(
   cache: CacheSource,
@@ -50,59 +71,70 @@ export function kyselyCache(
 ): QueryCache {
   const intervals = new Intervals();
   let hasExample = false;
-  const ask = (sql: string) =>
+  const ask: Ask = (sql, values) =>
     lend(async (connection) => {
-      const run = async (text: string) => {
-        const query = { kind: "RawNode", sqlFragments: [text], parameters: [] };
-        const result = await connection.executeQuery({ sql: text, parameters: [], query });
-        return result.rows as Record<string, unknown>[];
-      };
+      const run = askOn(connection);
       if (!hasExample) intervals.learn((await run("SELECT '1 day'::interval AS v"))[0]?.["v"]);
       hasExample = true;
-      return run(sql);
+      return run(sql, values);
     });
-  return new QueryCache(cache, options, { kind: "kysely", ask, classes: [intervals] });
+  const inTransaction: InTransaction = (work) =>
+    lend(async (connection) => {
+      const run = askOn(connection);
+      await run("BEGIN");
+      return work(run).finally(() => run("ROLLBACK"));
+    });
+  return new QueryCache(cache, options, {
+    kind: "kysely",
+    ask,
+    inTransaction,
+    classes: [intervals],
+  });
 }
 
 /** Observes the statements of a pool. */
-export type Listener = Pick<QueryCache, "wrote" | "notice" | "callsWriter">;
+export type Listener = Pick<QueryCache, "notice" | "committed" | "mayHaveCommitted">;
 
 /** What the statements on one connection have done. Writes count once their transaction ends. */
 export class Statements {
   readonly #listener: Listener;
+  readonly #committed: (writes: readonly Write[]) => Promise<void>;
   isInTransaction = false;
-  /** Tables that the transaction has written; undefined = maybe any. */
-  #written: Map<string, TableUse> | undefined = new Map();
+  #writes: Write[] = [];
 
-  constructor(listener: Listener) {
+  /** @param committed delays the statement that commits the writes */
+  constructor(listener: Listener, committed: (writes: readonly Write[]) => Promise<void>) {
     this.#listener = listener;
+    this.#committed = committed;
   }
 
-  /** Runs a statement at the database. */
-  async run({ sql }: Compiled, { read, writes }: Described, run: () => Promise<Rows>) {
+  run(query: Compiled, run: () => Promise<Rows>): Promise<Rows> {
+    if (internalQueries.has(query)) return run();
+    const { sql } = query;
     this.#listener.notice(sql, this.isInTransaction);
-    if (/^\s*(?:begin|start\s+transaction)\b/i.test(sql)) this.isInTransaction = true;
-    try {
-      return await run();
-    } finally {
-      if (writes === "any" || (read && this.#listener.callsWriter(read))) this.#written = undefined;
-      else if (writes !== "none") {
-        for (const use of writes) this.#written?.set(`${use.schema}.${use.table}`, use);
-      }
-      if (/^\s*rollback\s*;?\s*$/i.test(sql)) this.undone();
-      else if (!this.isInTransaction || /(?:^|;)\s*(?:commit|end)\b/i.test(sql)) this.ended();
-    }
+    this.#writes.push(...writesOf(sql));
+    if (beginsTransaction(sql)) this.isInTransaction = true;
+    if (/^\s*rollback\s*;?\s*$/i.test(sql)) this.undone();
+    return !this.isInTransaction || endsWithCommit(sql) ? this.commit(run) : run();
   }
 
-  ended(): void {
-    if (this.#written?.size !== 0)
-      this.#listener.wrote(this.#written && [...this.#written.values()]);
+  /** Runs what commits the writes so far. */
+  commit<Result>(run: () => Promise<Result>): Promise<Result> {
+    const writes = this.#writes;
     this.undone();
+    if (writes.length === 0) return run();
+    return run().then(
+      (result) => this.#committed(writes).then(() => result),
+      (error: unknown) => {
+        this.#listener.mayHaveCommitted(writes);
+        throw error;
+      },
+    );
   }
 
   undone(): void {
     this.isInTransaction = false;
-    this.#written = new Map();
+    this.#writes = [];
   }
 }
 
@@ -136,9 +168,20 @@ export class CachedConnection implements Connection {
   #taken: { readonly real: Promise<Connection>; readonly back: () => Promise<void> } | undefined;
   readonly #takenAfter = compilations;
   #isPinned = false;
+  /** Whether the caller awaits {@link release} before it sees the result. */
+  #isReleaseAwaited = false;
+  /** Writes whose wait is put off until then, so that it does not occupy a connection. */
+  readonly #deferred: Write[] = [];
+  #onlyStatement: string | undefined;
+  #isCancellable = false;
+  #isCancelled = false;
 
   constructor(queries: QueryCache, lend: Lend) {
-    this.statements = new Statements(queries);
+    this.statements = new Statements(queries, async (writes) => {
+      const real = await this.#taken?.real;
+      if (this.#isReleaseAwaited) this.#deferred.push(...writes);
+      else await queries.committed(writes, real && askOn(real));
+    });
     this.#queries = queries;
     this.#lend = lend;
   }
@@ -146,6 +189,7 @@ export class CachedConnection implements Connection {
   /** The application holds this connection: all its statements go to the database. */
   pin(): void {
     this.#isPinned = true;
+    this.#isReleaseAwaited = false;
   }
 
   /** The real connection, for a transaction: what it reads comes from the database. */
@@ -156,36 +200,77 @@ export class CachedConnection implements Connection {
   }
 
   async release(): Promise<void> {
+    if (this.#onlyStatement !== undefined) this.#queries.noticePooled(this.#onlyStatement);
     const taken = this.#taken;
     this.#taken = undefined;
     await taken?.back();
+    if (this.#deferred.length > 0) await this.#queries.committed(this.#deferred.splice(0));
   }
 
-  async executeQuery(query: Compiled, ...more: unknown[]): Promise<Rows> {
-    const execute = (real: Connection) => real.executeQuery(query, ...more);
-    const described = describe(query);
-    const { read } = described;
+  executeQuery(query: Compiled, ...more: unknown[]): Promise<Rows> {
     const wasPinned = this.#isPinned || (compilationOf.get(query) ?? 0) > this.#takenAfter;
     // A second statement proves that the connection is pinned.
     this.pin();
-    if (read === undefined || wasPinned) {
-      return this.statements.run(query, described, async () => execute(await this.#real()));
+    // With an abort signal, Kysely releases the connection in the background.
+    this.#isReleaseAwaited = !wasPinned && !(more[0] as { signal?: unknown } | undefined)?.signal;
+    this.#isCancelled = false;
+    const execute = async (real: Connection): Promise<Rows> => {
+      if (this.#isCancellable) await real.collectSessionInfo?.();
+      if (this.#isCancelled) throw new Error("the query was cancelled before it started");
+      return real.executeQuery(query, ...more);
+    };
+    this.#onlyStatement = wasPinned ? undefined : query.sql;
+    const mayBeCached = !wasPinned && classify(query.sql).isQuestion;
+    return this.statements.run(query, () =>
+      mayBeCached ? this.#read(query, execute) : this.#real().then(execute),
+    );
+  }
+
+  async *streamQuery(query: Compiled, ...more: unknown[]): AsyncIterableIterator<Rows> {
+    this.pin();
+    try {
+      yield* (await this.#real()).streamQuery(query, ...more);
+    } finally {
+      // It may have been a write with RETURNING.
+      await this.statements.run(query, async () => ({ rows: [] }));
     }
-    if (read.gap !== undefined) this.#queries.notice(query.sql, false);
+  }
+
+  /** Put off until a real connection is needed. */
+  async collectSessionInfo(): Promise<void> {
+    this.#isCancellable = true;
+  }
+
+  cancelQuery(): Promise<void> {
+    return this.#cancel("cancelQuery");
+  }
+
+  killSession(): Promise<void> {
+    return this.#cancel("killSession");
+  }
+
+  async #cancel(method: "cancelQuery" | "killSession"): Promise<void> {
+    this.#isCancelled = true;
+    const real = await this.#taken?.real;
+    if (real === undefined) return;
+    if (real[method] === undefined) throw new Error(`this dialect does not support ${method}`);
+    await real[method](this.#lend);
+  }
+
+  async #read(
+    { sql, parameters }: Compiled,
+    execute: (real: Connection) => Promise<Rows>,
+  ): Promise<Rows> {
     let isAwaited = true;
     // A background refresh may run after this connection has been released.
     const load = async () =>
       (await (isAwaited ? this.#real().then(execute) : this.#lend(execute))).rows;
     try {
-      return { rows: await this.#queries.read(read, load) };
+      const query = { name: sql, parts: [sql, parameters], values: parameters };
+      return { rows: await this.#queries.read(query, load) };
     } finally {
       isAwaited = false;
     }
-  }
-
-  async *streamQuery(query: Compiled, ...more: unknown[]): AsyncIterableIterator<Rows> {
-    this.pin();
-    yield* (await this.#real()).streamQuery(query, ...more);
   }
 
   #real(): Promise<Connection> {

@@ -4,8 +4,9 @@
 
 import { AsyncLocalStorage } from "node:async_hooks";
 import type { CacheSource } from "../item-source.js";
-import { CalledFunctions } from "./database-session.js";
+import { type Ask, CalledFunctions } from "./database-session.js";
 import {
+  askOn,
   CachedConnection,
   type Connection,
   kyselyCache,
@@ -13,10 +14,9 @@ import {
   type Listener,
   Statements,
 } from "./kysely-connection.js";
-import { describe } from "./kysely-nodes.js";
 import type { QueryCache } from "./query-cache.js";
-import type { ReadQuery, TableUse } from "./query-types.js";
-import { changesSettings, unknownCallsIn } from "./sql-words.js";
+import type { Write } from "./query-types.js";
+import { changesSettings, classify } from "./sql-words.js";
 
 type Provider = { provideConnection: Lend };
 
@@ -90,26 +90,27 @@ class Pool implements Listener {
     }
   }
 
-  wrote(tables: readonly TableUse[] | undefined): void {
+  async committed(writes: readonly Write[], held?: Ask): Promise<void> {
     this.#hasWritten = true;
-    this.#queries?.wrote(tables);
+    await this.#queries?.committed(writes, held);
+  }
+
+  mayHaveCommitted(writes: readonly Write[]): void {
+    this.#hasWritten = true;
+    this.#queries?.mayHaveCommitted(writes);
   }
 
   notice(statement: string, isInTransaction: boolean): void {
     if (this.#queries !== undefined) this.#queries.notice(statement, isInTransaction);
     else if (changesSettings(statement, isInTransaction)) this.#setting = statement;
-    else for (const name of unknownCallsIn(statement)) this.#called.add(name);
-  }
-
-  callsWriter(query: Pick<ReadQuery, "name" | "gap">): boolean {
-    return this.#queries?.callsWriter(query) ?? false;
+    else for (const name of classify(statement).unknownCalls) this.#called.add(name);
   }
 
   #begin(cache: CacheSource): QueryCache {
     this.#queries = kyselyCache(cache, {}, this.#lend);
     if (this.#setting !== undefined) this.#queries.notice(this.#setting, false);
     this.#queries.noteCalls(this.#called);
-    if (this.#hasWritten) this.#queries.wrote(undefined);
+    if (this.#hasWritten) this.#queries.mayHaveCommitted([{ tables: undefined, calls: [] }]);
     return this.#queries;
   }
 
@@ -124,9 +125,9 @@ class Pool implements Listener {
   #watch(connection: Connection): void {
     if (watched.has(connection)) return;
     watched.add(connection);
-    const statements = new Statements(this);
+    const statements = new Statements(this, (writes) => this.committed(writes, askOn(connection)));
     const execute = connection.executeQuery.bind(connection);
     connection.executeQuery = (query, ...more) =>
-      statements.run(query, describe(query), () => execute(query, ...more));
+      statements.run(query, () => execute(query, ...more));
   }
 }

@@ -1,106 +1,140 @@
-// Read-your-writes for the query cache. After this process writes a table, its queries on that
-// table bypass the cache, in every pool and ORM, until the CDC worker has invalidated the old
-// results.
+// Read-your-writes for the query cache. A committed write returns once the CDC worker has
+// invalidated the old results everywhere. If it returns earlier, this process at least bypasses the
+// cache for the affected tables until then, in every pool and ORM.
 
 import { setTimeout as delay } from "node:timers/promises";
-
-/** The polling interval's range, and the delay after a failure, in milliseconds. */
-const lookMsMin = 2;
-const lookMsMax = 200;
-const againMs = 200;
+import {
+  databaseIdQuery,
+  flushWalQuery,
+  tableWideTags,
+  walEndQuery,
+  writersKey,
+} from "../../sdk/query-board.js";
+import type { Ask } from "./database-session.js";
+import type { Write } from "./query-types.js";
+import type { WorkerStatus } from "./worker-status.js";
+import { cachedTablesOf, isEffective, redefinedTablesOf } from "./write-effects.js";
 
 export type OwnWritesParts = {
-  /** The oldest transaction that writes now, and the next one. */
-  readonly running: () => Promise<{ readonly oldest: bigint; readonly next: bigint }>;
-  /** The current end of the database's WAL. */
-  readonly end: () => Promise<string>;
-  /** The WAL position up to which everything is invalidated. */
-  readonly position: () => Promise<string | undefined>;
+  readonly ask: Ask;
+  readonly worker: WorkerStatus;
+  /** Invalidates tags in near caches, too. */
+  readonly invalidate: (tags: readonly string[]) => Promise<unknown>;
 };
 
-/** By the name of their database. */
-const databases = new Map<string, OwnWrites>();
+type Commit = {
+  readonly at: number;
+  readonly writes: readonly Write[];
+  /** undefined = not known yet, so it could be any. */
+  database: string | undefined;
+  tables: readonly string[] | undefined;
+  ask: Ask;
+  /** Lets the write return; undefined once it has. */
+  release: (() => void) | undefined;
+};
+
+/** The range of the polling interval. */
+const pollMsMin = 2;
+const pollMsMax = 50;
+/** After this long, the worker may be waiting for a WAL flush, or not know that a writer waits. */
+const slowMs = 25;
+/** How far a near cache may lag by default. */
+const nearLagMs = 1000;
+
+/** Commits that have returned to the application while old results may still be cached. */
+const unconfirmed = new Set<Commit>();
+
+/** Whether results from before a write of this process may still be cached. */
+export function hasUnconfirmedWrite(database: string, tables: readonly string[]): boolean {
+  for (const commit of unconfirmed) {
+    if ((commit.database ?? database) !== database) continue;
+    if (commit.tables?.some((table) => tables.includes(table)) ?? true) return true;
+  }
+  return false;
+}
 
 export class OwnWrites {
-  /** Those of the latest user: an earlier one's pool may be closed by now. */
-  #parts: OwnWritesParts;
-  /** By table, the number of the last write. */
-  readonly #tables = new Map<string, number>();
-  /** The last write that may have changed any table. */
-  #any = 0;
-  #count = 0;
-  /** All writes up to this number are invalidated. */
-  #done = 0;
-  #isFollowing = false;
-  /** Whether a write belongs to a transaction that may go on. */
-  isOpen = false;
+  /** The database's id. A pool that only writes has to ask for it. */
+  database: string | undefined;
+  readonly #parts: OwnWritesParts;
 
-  private constructor(parts: OwnWritesParts) {
+  constructor(parts: OwnWritesParts) {
     this.#parts = parts;
   }
 
-  /** The writes of this process in a database. A replica cannot say where the log ends. */
-  static in(
-    { database, isReplica }: { readonly database: string; readonly isReplica: boolean },
-    parts: OwnWritesParts,
-  ): OwnWrites {
-    const writes = databases.get(database) ?? new OwnWrites(parts);
-    databases.set(database, writes);
-    if (!isReplica) writes.#parts = parts;
-    return writes;
+  /**
+   * Resolves when no process can serve results from before the writes, or after `waitMs`. Never
+   * rejects.
+   * @param held the connection that the caller holds meanwhile, since the pool may have no other
+   */
+  committed(writes: readonly Write[], waitMs: number, held?: Ask): Promise<void> {
+    const { ask, worker } = this.#parts;
+    const mayMatter = (write: Write) => !worker.isCurrent || isEffective(write, worker.board);
+    if (!writes.some(mayMatter)) return Promise.resolve();
+    return new Promise((resolve) => {
+      const release = (): void => {
+        clearTimeout(timer);
+        commit.ask = ask;
+        commit.release = undefined;
+        unconfirmed.add(commit);
+        resolve();
+      };
+      const timer = setTimeout(release, waitMs);
+      const [at, { database }] = [performance.now(), this];
+      const commit: Commit = { at, writes, database, tables: undefined, ask: held ?? ask, release };
+      if (waitMs === 0) release();
+      void this.#settle(commit);
+    });
   }
 
-  /** Call it once the write is committed. @param tables undefined = it may have changed any */
-  wrote(tables: readonly string[] | undefined): void {
-    if (tables?.length === 0) return;
-    this.#count++;
-    for (const table of tables ?? []) this.#tables.set(table, this.#count);
-    if (tables === undefined) this.#any = this.#count;
-    if (!this.#isFollowing) void this.#follow();
-  }
-
-  /** Whether results from before a write of this process may still be cached. */
-  isAhead(tables: readonly string[]): boolean {
-    if (this.#done === this.#count) return false;
-    return (
-      this.#any > this.#done || tables.some((one) => (this.#tables.get(one) ?? 0) > this.#done)
-    );
-  }
-
-  /** Waits for the end of all transactions that write now. */
-  async #ended(): Promise<void> {
-    this.isOpen = false;
-    try {
-      const { next } = await this.#parts.running();
-      await until(async () => (await this.#parts.running()).oldest >= next);
-    } catch (error) {
-      this.isOpen = true;
-      throw error;
+  async #settle(commit: Commit): Promise<void> {
+    const isConfirmed = await this.#confirm(commit).catch(() => false);
+    commit.release?.();
+    if (!isConfirmed && commit.database !== undefined) {
+      await delay(Math.max(1, this.#remainingMs(commit)), undefined, { ref: false });
     }
+    unconfirmed.delete(commit);
   }
 
-  async #follow(): Promise<void> {
-    this.#isFollowing = true;
-    while (this.#done < this.#count) {
-      const upTo = this.#count;
-      try {
-        if (this.isOpen) await this.#ended();
-        const end = positionOf(await this.#parts.end());
-        await until(async () => positionOf((await this.#parts.position()) ?? "0/0") >= end);
-        this.#done = upTo;
-      } catch {
-        await delay(againMs, undefined, { ref: false });
-      }
+  /** The time after which the staleness bound alone rules out older results. */
+  #remainingMs({ at }: Commit): number {
+    return at + 2 * this.#parts.worker.maxStalenessMs + nearLagMs - performance.now();
+  }
+
+  async #confirm(commit: Commit): Promise<boolean> {
+    const { worker, invalidate } = this.#parts;
+    const { writes } = commit;
+    this.database ??= Object.values((await commit.ask(databaseIdQuery))[0] ?? {}).join();
+    const { database } = this;
+    commit.database = database;
+    await worker.refresh(database);
+    const { board } = worker;
+    if (!writes.some((write) => isEffective(write, board))) return true;
+    if (board !== undefined && worker.isCurrent) commit.tables = cachedTablesOf(writes, board);
+    if (commit.tables?.length === 0) return true;
+    const redefined = board === undefined ? [] : redefinedTablesOf(writes, board);
+    const tags = redefined.flatMap((table) => tableWideTags(database, table));
+    if (tags.length > 0) await invalidate(tags);
+    return this.#awaitWorker(commit, database);
+  }
+
+  async #awaitWorker(commit: Commit, database: string): Promise<boolean> {
+    const { worker } = this.#parts;
+    let end: string | undefined;
+    let isSlow = false;
+    for (let ms = pollMsMin; this.#remainingMs(commit) > 0; ms = Math.min(1.2 * ms, pollMsMax)) {
+      const heartbeat = await worker.heartbeatSince(commit.at);
+      if (heartbeat !== "present") return heartbeat === "absent";
+      end ??= `${(await commit.ask(walEndQuery))[0]?.["at"]}`;
+      await delay(ms, undefined, { ref: false });
+      if (positionOf((await worker.position()) ?? "0/0") >= positionOf(end)) break;
+      if (isSlow || !commit.release || performance.now() - commit.at < slowMs) continue;
+      isSlow = true;
+      worker.hint(writersKey(database), performance.now());
+      // If this is not permitted, the worker flushes with its next heartbeat.
+      await commit.ask(flushWalQuery("application"), [end]).catch(() => undefined);
     }
-    this.#tables.clear();
-    this.#isFollowing = false;
-  }
-}
-
-/** Polls with exponential backoff. */
-async function until(isSo: () => Promise<boolean>): Promise<void> {
-  for (let pauseMs = lookMsMin; !(await isSo()); pauseMs = Math.min(1.2 * pauseMs, lookMsMax)) {
-    await delay(pauseMs, undefined, { ref: false });
+    return true;
   }
 }
 

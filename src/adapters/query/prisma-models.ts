@@ -2,7 +2,6 @@
 // relations.
 
 import type { TableUse } from "./query-types.js";
-import { nameSet, unknownNode } from "./unknown-nodes.js";
 
 type Fields = Readonly<Record<string, unknown>>;
 type Field = {
@@ -25,6 +24,12 @@ export type ComputedFields = (
   model: string,
 ) => Readonly<Record<string, { readonly needs: readonly string[] }>> | undefined;
 
+/** By column, the only values that the rows can have. */
+type Only = TableUse["only"];
+type Rows = { readonly model: string; readonly only: Only };
+/** The pairs of fields that a relation joins: the model's own, and those of the other model. */
+type Link = readonly (readonly [own: string, other: string])[];
+
 const reads: ReadonlySet<string> = new Set(
   "findUnique findUniqueOrThrow findFirst findFirstOrThrow findMany count aggregate groupBy".split(
     " ",
@@ -32,8 +37,12 @@ const reads: ReadonlySet<string> = new Set(
 );
 
 /** Names in the arguments of a read, besides those of fields. */
-const keywords = nameSet(`where select include omit orderBy cursor take skip distinct by having
-  relationLoadStrategy AND OR NOT some every none is isNot _count _avg _sum _min _max _all`);
+const keywords = new Set(
+  `where select include omit orderBy cursor take skip distinct by having
+  relationLoadStrategy AND OR NOT some every none is isNot _count _avg _sum _min _max _all`.split(
+    /\s+/,
+  ),
+);
 
 /** Begins the name under which {@link PrismaTables.withNeeds} lists the needs of a field. */
 const neededBy = "needed by ";
@@ -48,6 +57,8 @@ export class PrismaTables {
   readonly #schema: string | undefined;
   /** By model, what `@@schema` says: newer clients leave it out of their models. */
   readonly #schemas = new Map<string, string>();
+  /** By "Model.field", for the side of a relation that has the foreign key. */
+  readonly #links = new Map<string, Link>();
 
   /** @param source the text of the client's schema */
   constructor({ models }: PrismaModels, schema: string | undefined, source: string) {
@@ -55,6 +66,14 @@ export class PrismaTables {
     for (const [, model = "", body = ""] of source.matchAll(blocks)) {
       const [, name] = /^\s*@@schema\(\s*"([^"]+)"/m.exec(body) ?? [];
       if (name !== undefined) this.#schemas.set(model, name);
+      for (const [, field, text = ""] of body.matchAll(/^\s*(\w+)[^\n/]*@relation\(([^)]*)\)/gm)) {
+        const [own = [], other = []] = [
+          /fields\s*:\s*\[(.*?)\]/s,
+          /references\s*:\s*\[(.*?)\]/s,
+        ].map((list) => list.exec(text)?.[1]?.match(/[^\s,]+/g) ?? []);
+        const link = own.map((one, at) => [one, `${other[at]}`] as const);
+        if (link.length > 0) this.#links.set(`${model}.${field}`, link);
+      }
     }
     this.#models = models;
     this.#schema = schema;
@@ -62,13 +81,14 @@ export class PrismaTables {
 
   /** All tables that an operation may touch. @param args its arguments */
   of(model: string, operation: string, args: unknown): readonly TableUse[] {
-    const uses = new Map<string, TableUse>();
-    const only = isRead(operation) ? this.#rowsOf(model, args) : undefined;
-    // Relations in the arguments may lead back to the model, and to other rows of it.
-    this.#see(model, args, uses, 0);
-    const own = this.#tableOf(model);
-    if (uses.has(nameOf(own))) return [...uses.values()];
-    return [only === undefined ? own : { ...own, only }, ...uses.values()];
+    // The row of a cursor decides where the result begins, and need not satisfy any condition.
+    const isNarrow = isRead(operation) && !hasCursor(args);
+    const only = isNarrow
+      ? this.#rowsOf(model, (args as Fields | undefined)?.["where"])
+      : undefined;
+    const uses: TableUse[] = [{ ...this.#tableOf(model), only }];
+    this.#see({ model, only }, args, uses, 0);
+    return uses;
   }
 
   /** The arguments as the database gets them: a selected computed field stands for its needs. */
@@ -116,33 +136,54 @@ export class PrismaTables {
     return undefined;
   }
 
-  #see(model: string, args: unknown, uses: Map<string, TableUse>, depth: number): void {
+  #see(rows: Rows, args: unknown, uses: TableUse[], depth: number): void {
     if (typeof args !== "object" || args === null || isValue(args)) return;
     if (Array.isArray(args)) {
-      for (const one of args) this.#see(model, one, uses, depth);
+      for (const one of args) this.#see(rows, one, uses, depth);
       return;
     }
-    const { fields = [] } = this.#models[model] ?? {};
+    const { fields = [] } = this.#models[rows.model] ?? {};
     for (const [name, value] of Object.entries(args)) {
       if (value === undefined || value === false) continue;
       const field = fields.find((one) => one.name === name);
-      if (field?.kind === "object") {
-        this.#add(model, field, uses);
-        this.#see(field.type, value, uses, depth + 1);
-      } else if (name === "_count" && value === true) {
+      if (field?.kind === "object") this.#see(this.#add(rows, field, uses), value, uses, depth + 1);
+      else if (name === "_count" && value === true) {
         // Beside relations, it counts all of them.
         const relations = fields.filter(({ kind }) => kind === "object");
-        for (const one of depth === 0 ? [] : relations) this.#add(model, one, uses);
-      } else this.#see(model, value, uses, name === "include" || name === "select" ? 1 : depth);
+        for (const one of depth === 0 ? [] : relations) this.#add(rows, one, uses);
+      } else this.#see(rows, value, uses, name === "include" || name === "select" ? 1 : depth);
     }
   }
 
-  #add(model: string, { type, relationName }: Field, uses: Map<string, TableUse>): void {
-    const tables: TableUse[] = [this.#tableOf(type)];
-    // Between two models that have lists of each other there may be a table without a model.
-    const joined = { table: `_${relationName}`, isMaybe: true };
-    for (const one of [model, type]) tables.push({ ...this.#tableOf(one), ...joined });
-    for (const table of tables) uses.set(nameOf(table), table);
+  /** Adds the rows that a relation leads to, and returns them. */
+  #add(from: Rows, field: Field, uses: TableUse[]): Rows {
+    const { type: model, relationName } = field;
+    const link = this.#linkOf(from.model, field);
+    const only = new Map<string, readonly unknown[]>();
+    for (const [own, other] of link ?? []) {
+      const values = from.only?.get(this.#columnOf(from.model, own));
+      if (values !== undefined) only.set(this.#columnOf(model, other), values);
+    }
+    uses.push({ ...this.#tableOf(model), only });
+    // A relation without a foreign key has a join table, in the schema of either model.
+    for (const one of link === undefined ? [from.model, model] : []) {
+      uses.push({ ...this.#tableOf(one), table: `_${relationName}`, isMaybe: true });
+    }
+    return { model, only };
+  }
+
+  #linkOf(model: string, field: Field): Link | undefined {
+    const opposite = this.#models[field.type]?.fields.find(
+      (one) => one !== field && one.type === model && one.relationName === field.relationName,
+    );
+    const reverse = this.#links.get(`${field.type}.${opposite?.name}`);
+    return (
+      this.#links.get(`${model}.${field.name}`) ?? reverse?.map(([own, other]) => [other, own])
+    );
+  }
+
+  #columnOf(model: string, field: string): string {
+    return this.#models[model]?.fields.find(({ name }) => name === field)?.dbName ?? field;
   }
 
   #tableOf(model: string): TableUse {
@@ -151,21 +192,17 @@ export class PrismaTables {
   }
 
   /** The values that the rows must have, by column. */
-  #rowsOf(model: string, args: unknown): ReadonlyMap<string, readonly unknown[]> | undefined {
-    const { where, cursor } = (args ?? {}) as { readonly where?: Fields; readonly cursor?: Fields };
-    // The row of a cursor decides where the result begins.
-    if (where === undefined || cursor !== undefined) return undefined;
+  #rowsOf(model: string, where: unknown): Only {
     const { fields = [] } = this.#models[model] ?? {};
     const only = new Map<string, readonly unknown[]>();
-    const add = (conditions: Fields): void => {
-      for (const [name, condition] of Object.entries(conditions)) {
+    const add = (conditions: unknown): void => {
+      if (!isPlain(conditions)) return;
+      for (const [name, condition] of Object.entries(conditions as Fields)) {
         const field = fields.find((one) => one.name === name);
         const values = valuesOf(condition);
         if (field !== undefined && values) only.set(field.dbName ?? name, values);
-        // `where: { userId_groupId: { userId: 1, groupId: 2 } }`
-        if (field === undefined && isPlain(condition) && !/^(?:AND|OR|NOT)$/.test(name)) {
-          add(condition as Fields);
-        }
+        // AND, or a compound key: `where: { userId_groupId: { userId: 1, groupId: 2 } }`
+        if (field === undefined && !/^(?:OR|NOT)$/.test(name)) [condition].flat().forEach(add);
       }
     };
     add(where);
@@ -173,8 +210,13 @@ export class PrismaTables {
   }
 }
 
-function nameOf({ schema = "", table }: TableUse): string {
-  return `${schema}.${table}`;
+function unknownNode(name: string): string {
+  return `it contains ${name}, which the adapter does not understand`;
+}
+
+function hasCursor(args: unknown): boolean {
+  if (!isPlain(args)) return false;
+  return (args as Fields)["cursor"] !== undefined || Object.values(args as Fields).some(hasCursor);
 }
 
 /** Dates, decimals and bytes are no conditions. */

@@ -1,131 +1,161 @@
 // The ORM-independent query cache (docs/guides/query-caching.md). It serves a query from the cache
-// when that is safe, and otherwise from the database. ORM adapters describe and run the queries.
+// when that is safe, and otherwise from the database. ORM adapters intercept and run the queries.
 
 import { AsyncLocalStorage } from "node:async_hooks";
 import { CacheError, type NamespaceClient } from "../../sdk/index.js";
+import { durationOf } from "../../sdk/item-fields.js";
+import { pausedReason, type QueryBoard, readersKey } from "../../sdk/query-board.js";
 import { type CacheSource, ItemSource } from "../item-source.js";
+import { AnalysisCache } from "./analysis-cache.js";
 import { isDatabaseAway } from "./database-errors.js";
 import { type Ask, DatabaseSession, type SessionFacts } from "./database-session.js";
-import { type CachedBoard, FollowedTables, queriesSource } from "./followed-tables.js";
-import { OwnWrites, type OwnWritesParts } from "./own-writes.js";
-import { allTagsOf, type Plan, planOf, tablesOf } from "./query-plan.js";
-import type { QueryCacheOptions, QueryOptions, ReadQuery, TableUse } from "./query-types.js";
+import { hasUnconfirmedWrite, OwnWrites } from "./own-writes.js";
+import { allTagsOf, type Circumstances, type Plan, planOf } from "./query-plan.js";
+import type {
+  Explained,
+  QueryCacheOptions,
+  QueryOptions,
+  ReadQuery,
+  TableUse,
+  Write,
+} from "./query-types.js";
 import { ResultCodec, Unkeepable, type ValueClass } from "./result-codec.js";
-import { callsIn, changesSettings, unknownCallsIn } from "./sql-words.js";
+import { beginsTransaction, changesSettings, classify, endsWithCommit } from "./sql-words.js";
+import type { Analysis, InTransaction } from "./statement-analysis.js";
+import { type StatementRecord, statementRecords } from "./statement-stats.js";
+import type { TextMap } from "./text-map.js";
+import { queriesSource, WorkerStatus } from "./worker-status.js";
 
 /** A load may take as long as the cache lets others wait for it. */
 const loadMsMax = 60_000;
 /** Reasons of which the application was told, and queries whose results cannot be kept. */
 const reportedMax = 1000;
+/** Longer than it takes for the values of a frozen near cache to expire. */
+const defaultWriteWaitMs = 2000;
+const writeWaitMsMax = 60_000;
+
+const noSql: Analysis = { scans: [], views: [], calls: [], gap: undefined, bypass: undefined };
 
 export type QueryCacheParts = {
   /** Tells this adapter's results from those of others. */
   readonly kind: string;
   readonly ask: Ask;
+  /** Without it, SQL is cached only if the application names its tables. */
+  readonly inTransaction?: InTransaction;
   readonly classes?: readonly ValueClass[];
 };
 
-type Planned = {
-  readonly facts: SessionFacts;
-  readonly board: CachedBoard;
-  readonly scope: string | undefined;
-  readonly plan: Plan | string;
+/** One execution of a query. */
+type Read<Result = unknown> = {
+  readonly query: ReadQuery;
+  readonly load: () => Promise<Result>;
+  readonly options: QueryOptions;
+  readonly record: StatementRecord;
+  readonly begunAt: number;
 };
-
-const running = `SELECT pg_snapshot_xmin(now)::text AS oldest, pg_snapshot_xmax(now)::text AS next
-  FROM pg_current_snapshot() AS now`;
-
-/** Writes of this process whose database is just being asked for its name. */
-let unattributedWrites = 0;
 
 const chosen = new AsyncLocalStorage<QueryOptions>();
 
 /** Runs queries with options of their own, besides those that were chosen around them. */
 export function withOptions<Result>(options: QueryOptions, run: () => Result): Result {
+  writeWaitMsOf(options);
   return chosen.run({ ...options, ...chosen.getStore() }, run);
+}
+
+/** What a statement may write. The option `tables` declares that a query only reads. */
+export function writesOf(sql: string): Write[] {
+  const { isQuestion, write } = classify(sql);
+  return write === undefined || (isQuestion && chosen.getStore()?.tables) ? [] : [write];
+}
+
+/** @throws {CacheError} INVALID_ARGUMENT if the option is no duration */
+function writeWaitMsOf({ writeWait }: QueryOptions = {}): number | undefined {
+  return writeWait === undefined
+    ? undefined
+    : durationOf("writeWait", writeWait, 0, writeWaitMsMax);
 }
 
 export class QueryCache {
   readonly #options: QueryCacheOptions;
+  readonly #writeWaitMs: number;
   readonly #kind: string;
   readonly #source: ItemSource<Uint8Array>;
   readonly #session: DatabaseSession;
-  readonly #followed: FollowedTables;
-  readonly #log: OwnWritesParts;
+  readonly #worker: WorkerStatus;
+  readonly #writes: OwnWrites;
   readonly #codec: ResultCodec;
-  readonly #plans = new WeakMap<ReadQuery, Planned>();
+  readonly #analyses: AnalysisCache | undefined;
+  readonly #records: TextMap<StatementRecord>;
   readonly #warned = new Set<string>();
   readonly #unkeepable = new Map<string, string>();
   #items: NamespaceClient<Uint8Array> | undefined;
-  #board: CachedBoard | undefined;
-  #facts: SessionFacts | undefined;
-  /** Whether a write happened before the database was identified. */
-  #hasEarlyWrites = false;
 
-  /** @throws {CacheError} INVALID_ARGUMENT when `cache` is neither a client nor a function */
+  /** @throws {CacheError} INVALID_ARGUMENT when `cache` or an option is invalid */
   constructor(cache: CacheSource, options: QueryCacheOptions, parts: QueryCacheParts) {
     this.#options = options;
+    this.#writeWaitMs = writeWaitMsOf(options) ?? defaultWriteWaitMs;
     this.#kind = parts.kind;
     this.#source = new ItemSource(cache, { ...queriesSource, codec: asIs });
-    this.#followed = new FollowedTables(cache);
+    this.#worker = new WorkerStatus(cache);
     this.#session = new DatabaseSession(parts.ask);
     this.#codec = new ResultCodec(parts.classes ?? []);
-    this.#log = {
-      end: async () => {
-        const [row] = await parts.ask("SELECT pg_current_wal_insert_lsn()::text AS at");
-        return `${row?.["at"]}`;
-      },
-      running: async () => {
-        const [row] = await parts.ask(running);
-        return { oldest: BigInt(`${row?.["oldest"]}`), next: BigInt(`${row?.["next"]}`) };
-      },
-      position: async () => this.#facts && this.#followed.position(this.#facts.database),
-    };
+    this.#analyses = parts.inTransaction && new AnalysisCache(parts.ask, parts.inTransaction);
+    this.#records = statementRecords(cache);
+    const invalidate = (tags: readonly string[]) => this.#invalidateTags(tags);
+    this.#writes = new OwnWrites({ ask: parts.ask, worker: this.#worker, invalidate });
   }
 
   /** The result of a query: from the cache, or of `load`, which asks the database. */
   async read<Result>(query: ReadQuery, load: () => Promise<Result>): Promise<Result> {
-    const begunAt = performance.now();
-    const options = { ...this.#options, ...chosen.getStore() };
-    const plan = await this.#planOf(query, options);
-    if (typeof plan === "string") {
-      const result = this.#bypass(query, plan, begunAt, load);
-      return this.callsWriter(query) ? result.finally(() => this.wrote(undefined)) : result;
+    const own = chosen.getStore();
+    const options = own === undefined ? this.#options : { ...this.#options, ...own };
+    const record = this.#records.get(query.statement ?? query.name);
+    const read = { query, load, options, record, begunAt: performance.now() };
+    const plan = this.#obstacleOf(read) ?? (await this.#planOf(read));
+    if (typeof plan === "string") return this.#bypass(read, plan);
+    return this.#worker.isCurrent ? this.#cached(read, plan) : this.#withoutWorker(read, plan);
+  }
+
+  /** Runs a statement or transaction that commits `writes`, and then waits as `committed` does. */
+  async write<Result>(writes: readonly Write[], run: () => Promise<Result>): Promise<Result> {
+    try {
+      const result = await run();
+      if (writes.length > 0) await this.committed(writes);
+      return result;
+    } catch (error) {
+      this.mayHaveCommitted(writes);
+      throw error;
     }
-    if (plan.isOver) return this.#withoutWorker(query, plan, begunAt, load);
-    return this.#cached(query, plan, options, begunAt, load);
   }
 
   /**
-   * Call it once a write is committed.
-   * @param tables undefined = it may have changed any
-   * @param isOpen whether it belongs to a transaction that may go on instead
+   * Waits until no process can serve results from before the writes, for `writeWait` at most. Never
+   * rejects.
+   * @param held the connection that the caller holds meanwhile
    */
-  wrote(tables: readonly TableUse[] | undefined, isOpen = false): void {
-    const facts = this.#facts;
-    this.#hasEarlyWrites = facts === undefined;
-    if (facts === undefined) void this.#identifyDatabase(isOpen);
-    else if (!facts.isReplica) {
-      const writes = OwnWrites.in(facts, this.#log);
-      writes.isOpen ||= isOpen;
-      writes.wrote(tables && tablesOf(tables, facts, this.#board));
-    }
-    // A pool that only writes has to know the tables, too.
-    if (facts !== undefined) void this.#look(facts);
+  committed(writes: readonly Write[], held?: Ask): Promise<void> {
+    const waitMs = writeWaitMsOf(chosen.getStore()) ?? this.#writeWaitMs;
+    return this.#writes.committed(writes, waitMs, held);
   }
 
-  /** Whether a query calls a function that may write, unless the application says what it reads. */
-  callsWriter({ name, gap }: Pick<ReadQuery, "name" | "gap">): boolean {
-    if (gap === undefined || chosen.getStore()?.tables !== undefined) return false;
-    return callsIn(name).some((call) => this.#board?.writers.includes(call));
+  /** For writes that nobody waits for, such as those whose response was lost. */
+  mayHaveCommitted(writes: readonly Write[]): void {
+    void this.#writes.committed(writes, 0);
   }
 
   /** Call it for each statement: one that changes the settings of a connection ends all caching. */
   notice(statement: string, isInTransaction: boolean): void {
-    this.noteCalls(unknownCallsIn(statement));
-    if (!changesSettings(statement, isInTransaction)) return;
+    const { unknownCalls, mayChangeSettings } = classify(statement);
+    this.noteCalls(unknownCalls);
+    if (!mayChangeSettings || !changesSettings(statement, isInTransaction)) return;
     const text = statement.trim().slice(0, 60);
     this.#session.spoil(`connections may differ since "${text}"; use SET LOCAL in a transaction`);
+  }
+
+  /** Call it, too, for each statement whose connection returns to the pool right after it. */
+  noticePooled(statement: string): void {
+    if (!beginsTransaction(statement) || endsWithCommit(statement)) return;
+    this.#session.spoil("BEGIN was sent to the pool; use the ORM's transactions instead");
   }
 
   /** A function that changes the settings of its connection ends all caching, too. */
@@ -136,145 +166,151 @@ export class QueryCache {
   /** Invalidates the results that read these tables, or have these tags. */
   async invalidate(tables: readonly TableUse[], tags: readonly string[]): Promise<void> {
     const facts = await this.#session.get();
-    const board = typeof facts === "string" ? undefined : await this.#look(facts);
-    if (typeof facts === "string" || board === undefined) return;
-    const items = await this.#source.items();
-    await items.invalidateTags([...tags, ...allTagsOf(tables, facts, board)], { wait: "all" });
-  }
-
-  /** Finds out in which database something was written. */
-  async #identifyDatabase(isOpen: boolean): Promise<void> {
-    unattributedWrites++;
-    const facts = await this.#session.get();
-    unattributedWrites--;
     if (typeof facts === "string") return;
-    this.#facts = facts;
-    this.wrote(undefined, isOpen);
+    await this.#worker.refresh(facts.database);
+    const { board } = this.#worker;
+    if (board) await this.#invalidateTags([...tags, ...allTagsOf(tables, facts, board)]);
   }
 
-  async #look({ database }: SessionFacts): Promise<CachedBoard | undefined> {
-    this.#board = await this.#followed.get(database);
-    return this.#board;
+  /** Warns once per reason why queries bypass the cache. */
+  warn(reason: string): string {
+    if (this.#warned.has(reason) || this.#warned.size >= reportedMax) return reason;
+    this.#warned.add(reason);
+    process.emitWarning(`a query is not cached: ${reason}`, "HoldfastWarning");
+    return reason;
   }
 
-  async #planOf(
-    query: ReadQuery,
-    options: QueryCacheOptions & QueryOptions,
-  ): Promise<Plan | string> {
+  async #invalidateTags(tags: readonly string[]): Promise<void> {
+    await (await this.#source.items()).invalidateTags(tags, { wait: "all" });
+  }
+
+  /** Reasons to bypass the cache that are known without asking the database or the worker. */
+  #obstacleOf({ query, options, record, begunAt }: Read): string | undefined {
     if (options.fresh) return "the option fresh is set";
-    if (query.bypass !== undefined) return this.#warn(query.bypass);
-    const unkeepable = this.#unkeepable.get(query.name);
-    if (unkeepable !== undefined) return unkeepable;
-    // Most of the time both are known, and nobody waits.
+    const bypass = query.bypass ?? (query.reads ? undefined : classify(query.name).bypass);
+    if (bypass !== undefined) return this.warn(bypass);
+    // `grace` asks for a fallback during outages, however rarely the statement hits.
+    if (record.hitsRarely(begunAt) && options.grace === undefined) return "it rarely hits";
+    return this.#unkeepable.get(query.name);
+  }
+
+  async #planOf(read: Read): Promise<Plan | string> {
+    // Most of the time everything is known, and nobody waits.
     const session = this.#session.get();
     const facts = session instanceof Promise ? await session : session;
-    if (typeof facts === "string") return this.#warn(facts);
-    this.#facts = facts;
-    if (this.#hasEarlyWrites) this.wrote(undefined);
-    const existing = this.#followed.get(facts.database);
-    const board = existing instanceof Promise ? await existing : existing;
-    if (board === undefined)
-      return this.#warn("no origin worker tracks this database for query caching");
-    this.#board = board;
+    if (typeof facts === "string") return this.warn(facts);
+    this.#writes.database = facts.database;
+    const refreshing = this.#worker.refresh(facts.database);
+    if (refreshing !== undefined) await refreshing;
+    if (this.#worker.board === undefined) {
+      return this.warn("no origin worker tracks this database for query caching");
+    }
     this.#items ??= await this.#source.items().catch(() => undefined);
     if (this.#items === undefined) return "the cache cannot be reached";
-    const plan = this.#planned(query, options, facts, board);
-    if (typeof plan === "string") return this.#warn(plan);
-    const isAhead = unattributedWrites > 0 || OwnWrites.in(facts, this.#log).isAhead(plan.tables);
+    const { schemaVersion } = this.#worker.board;
+    const pending = this.#analysisOf(read.query, facts, this.#worker.board);
+    const analysis = pending instanceof Promise ? await pending : pending;
+    if (typeof analysis === "string") return this.warn(analysis);
+    if (pending instanceof Promise) await this.#worker.refresh(facts.database);
+    // The heartbeat vouches only for the latest board.
+    const { board } = this.#worker;
+    if (board?.schemaVersion !== schemaVersion) return this.#planOf(read);
+    return this.#usablePlan(read, { facts, board, analysis });
+  }
+
+  #analysisOf(
+    query: ReadQuery,
+    facts: SessionFacts,
+    board: QueryBoard,
+  ): ReturnType<AnalysisCache["get"]> {
+    if (query.reads !== undefined) return noSql;
+    if (this.#analyses !== undefined) return this.#analyses.get(query.name, facts, board);
+    return { ...noSql, calls: classify(query.name).unknownCalls, gap: "it is raw SQL" };
+  }
+
+  #usablePlan(
+    { query, options, record, begunAt }: Read,
+    { facts, board, analysis }: Pick<Circumstances, "facts" | "board" | "analysis">,
+  ): Plan | string {
+    const scope = typeof options.scope === "function" ? options.scope() : options.scope;
+    const isScopeFixed = scope !== undefined && scope === this.#options.scope;
+    const encode = (parts: unknown) => this.#codec.encode(parts);
+    const given = { facts, board, analysis, options, scope, isScopeFixed, encode };
+    const plan = planOf(this.#kind, query, given);
+    if (typeof plan === "string") return this.warn(plan);
+    for (const table of plan.tables) this.#worker.hint(readersKey(facts.database, table), begunAt);
+    if (plan.paused !== undefined) return `${plan.paused} ${pausedReason}`;
+    record.stats.invalidatedBy = plan.invalidatedBy;
+    const isAhead = hasUnconfirmedWrite(facts.database, plan.tables);
     return isAhead ? "this process just wrote to a table that it reads" : plan;
   }
 
-  /** A query that an adapter has seen before keeps its plan while nothing else changes. */
-  #planned(
-    query: ReadQuery,
-    options: QueryCacheOptions & QueryOptions,
-    facts: SessionFacts,
-    board: CachedBoard,
-  ): Plan | string {
-    const scope = typeof options.scope === "function" ? options.scope() : options.scope;
-    const isUsual = chosen.getStore() === undefined;
-    const last = isUsual ? this.#plans.get(query) : undefined;
-    if (last?.facts === facts && last.board === board && last.scope === scope) return last.plan;
-    const encode = (parts: unknown) => this.#codec.encode(parts);
-    const given = { facts, board, options: { ...options, scope }, encode };
-    const plan = planOf(this.#kind, query, given);
-    if (isUsual) this.#plans.set(query, { facts, board, scope, plan });
-    return plan;
-  }
-
-  async #cached<Result>(
-    query: ReadQuery,
-    plan: Plan,
-    { ttl, grace }: QueryOptions,
-    begunAt: number,
-    load: () => Promise<Result>,
-  ): Promise<Result> {
-    let own: { readonly result: Promise<Result> } | undefined;
+  async #cached<Result>(read: Read<Result>, plan: Plan): Promise<Result> {
+    const { query, load, record } = read;
+    let own: Promise<Result> | undefined;
+    let loadMs = 0;
     const loader = async (): Promise<Uint8Array> => {
-      own = { result: load() };
-      return this.#codec.encode(await own.result);
+      const startedAt = performance.now();
+      own = load();
+      const result = await own;
+      loadMs = performance.now() - startedAt;
+      return this.#codec.encode(result);
     };
-    const { key, tags } = plan;
-    const options = { ttl, grace, tags, hardTimeout: loadMsMax };
     let stored: Uint8Array | undefined;
     try {
-      stored = await this.#items?.getOrLoad(key, loader, options);
+      stored = await this.#getOrLoad(read, plan, loader);
     } catch (error) {
-      this.#followed.warnIfDenied(error);
-      if (own === undefined && !(error instanceof CacheError)) throw error;
+      this.#worker.warnIfDenied(error);
       // The origin's load limit is reached, so do not query the database directly.
-      if (own === undefined && (error as CacheError).code === "ORIGIN_BUSY") throw error;
+      if (!own && error instanceof CacheError && error.code === "ORIGIN_BUSY") throw error;
       if (error instanceof Unkeepable) this.#forgo(query, error);
-      this.#explain(query, "miss", begunAt, plan, undefined);
-      // A database error, or a result that the cache rejected or timed out on.
-      return own === undefined ? load() : own.result;
     }
-    if (own === undefined && stored !== undefined) {
-      this.#explain(query, "hit", begunAt, plan, undefined);
-      return this.#codec.decode(stored) as Result;
-    }
-    try {
-      const result = await (own?.result ?? load());
-      this.#explain(query, "miss", begunAt, plan, undefined);
-      return result;
-    } catch (error) {
-      // What was stored has expired, and is within its grace.
-      if (stored === undefined || !isDatabaseAway(error)) throw error;
-      this.#explain(query, "hit", begunAt, plan, "the database is unreachable");
-      return this.#codec.decode(stored) as Result;
-    }
+    if (own === undefined && stored !== undefined) return this.#hit(read, plan, stored);
+    // Another caller's error is not passed on: that caller may have cancelled its query.
+    const result = own ?? load();
+    const isAway = await result.then(() => false, isDatabaseAway);
+    // What was stored has expired, and is within its grace.
+    if (isAway && stored !== undefined) return this.#hit(read, plan, stored, unreachable);
+    record.miss(plan.key, loadMs, performance.now());
+    this.#explain(read, { outcome: "miss", reason: undefined, tags: plan.tags });
+    return result;
   }
 
-  /**
-   * Without a worker, nothing is invalidated: cached results are used only if the database is down.
-   */
-  async #withoutWorker<Result>(
-    query: ReadQuery,
-    plan: Plan,
-    begunAt: number,
-    load: () => Promise<Result>,
-  ): Promise<Result> {
-    const reason = this.#warn("the origin worker for this database has stopped reporting");
+  /** Without a recent heartbeat, cached results are used only if the database is down. */
+  async #withoutWorker<Result>(read: Read<Result>, plan: Plan): Promise<Result> {
+    const reason = this.warn("the origin worker for this database is behind or has stopped");
     try {
-      return await this.#bypass(query, reason, begunAt, load);
+      return await this.#bypass(read, reason);
     } catch (error) {
       if (!isDatabaseAway(error)) throw error;
-      const stored = await this.#items?.get(plan.key).catch(() => undefined);
+      // Unlike a plain read, a failing load returns an expired result within its grace.
+      const fail = () => Promise.reject(error);
+      const stored = await this.#getOrLoad(read, plan, fail)?.catch(() => undefined);
       if (stored === undefined) throw error;
-      this.#explain(query, "hit", begunAt, plan, "the database is unreachable");
-      return this.#codec.decode(stored) as Result;
+      return this.#hit(read, plan, stored, unreachable);
     }
   }
 
-  #bypass<Result>(
-    query: ReadQuery,
-    reason: string,
-    begunAt: number,
-    load: () => Promise<Result>,
-  ): Promise<Result> {
-    const result = load();
-    if (this.#listener() === undefined) return result;
-    const done = () => this.#explain(query, "database", begunAt, undefined, reason);
+  #getOrLoad(
+    { options: { ttl, grace } }: Read,
+    { key, tags }: Plan,
+    loader: () => Promise<Uint8Array>,
+  ): Promise<Uint8Array | undefined> | undefined {
+    const options = { ttl, grace, tags, hardTimeout: loadMsMax, waitOnce: true };
+    return this.#items?.getOrLoad(key, loader, options);
+  }
+
+  #hit<Result>(read: Read<Result>, { tags }: Plan, stored: Uint8Array, reason?: string): Result {
+    read.record.hit(read.begunAt);
+    this.#explain(read, { outcome: "hit", reason, tags });
+    return this.#codec.decode(stored) as Result;
+  }
+
+  #bypass<Result>(read: Read<Result>, reason: string): Promise<Result> {
+    const result = read.load();
+    read.record.bypassed(reason);
+    if ((read.options.explain ?? this.#options.explain) === undefined) return result;
+    const done = () => this.#explain(read, { outcome: "database", reason, tags: [] });
     result.then(done, done);
     return result;
   }
@@ -283,37 +319,23 @@ export class QueryCache {
     if (this.#unkeepable.size >= reportedMax) this.#unkeepable.clear();
     const reason = `the result cannot be serialized: ${message}`;
     this.#unkeepable.set(name, reason);
-    this.#warn(`${name}: ${reason}`);
-  }
-
-  /** Warns once per reason why queries bypass the cache. */
-  #warn(reason: string): string {
-    if (this.#warned.has(reason) || this.#warned.size >= reportedMax) return reason;
-    this.#warned.add(reason);
-    process.emitWarning(`a query is not cached: ${reason}`, "HoldfastWarning");
-    return reason;
-  }
-
-  #listener(): QueryOptions["explain"] {
-    return chosen.getStore()?.explain ?? this.#options.explain;
+    this.warn(`${name}: ${reason}`);
   }
 
   #explain(
-    { name }: ReadQuery,
-    outcome: "hit" | "miss" | "database",
-    begunAt: number,
-    plan: Plan | undefined,
-    reason: string | undefined,
+    { query: { name }, options, begunAt }: Read,
+    { outcome, reason, tags }: Pick<Explained, "outcome" | "reason" | "tags">,
   ): void {
-    const explain = this.#listener();
+    const explain = options.explain ?? this.#options.explain;
     if (explain === undefined) return;
     const durationMs = performance.now() - begunAt;
-    const tags = plan?.tags ?? [];
     const why = reason ?? tags.join(", ");
     const explanation = { query: name, outcome, reason, tags, durationMs };
     explain(`${outcome} ${durationMs.toFixed(2)} ms  ${name}  (${why})`, explanation);
   }
 }
+
+const unreachable = "the database is unreachable";
 
 const asIs = {
   encode: (value: Uint8Array) => value,

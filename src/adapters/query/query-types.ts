@@ -7,7 +7,7 @@ export type TableUse = {
   /** undefined = the search path says which one is meant. */
   readonly schema?: string | undefined;
   readonly table: string;
-  /** Whether the name may stand for a part of the query itself. */
+  /** Whether the table may not exist, like the join table of a Prisma relation. */
   readonly isMaybe?: boolean | undefined;
   /** The only values that its rows may have in these columns, if the query says so. */
   readonly only?: ReadonlyMap<string, readonly unknown[]> | undefined;
@@ -15,18 +15,28 @@ export type TableUse = {
 
 /** A query that changes nothing. */
 export type ReadQuery = {
-  /** For people. */
+  /** Its SQL, or a summary if `reads` is given. */
   readonly name: string;
+  /** The same without values, if `name` has any. */
+  readonly statement?: string;
   /** With the session, all that its result depends on besides rows: text and values. */
   readonly parts: readonly unknown[];
-  /** The tables that the ORM knows of. */
-  readonly reads: readonly TableUse[];
-  /** Why the result may depend on more than these; then `name` is the query's SQL. */
-  readonly gap?: string | undefined;
+  /** Its tables, for an ORM that does not reveal its SQL. */
+  readonly reads?: readonly TableUse[];
   /** Why it is never cached, even if the application names its tables. */
   readonly bypass?: string | undefined;
   /** The values that the SQL is sent with. */
   readonly values?: readonly unknown[] | undefined;
+};
+
+/** What a statement may change. Names have no schema. */
+export type Write = {
+  /** The tables that it writes directly; undefined = any. */
+  readonly tables: readonly string[] | undefined;
+  /** The functions that it calls, which may write too. */
+  readonly calls: readonly string[];
+  /** For DDL: names that include those of the affected tables and views. */
+  readonly redefines?: readonly string[] | "any" | undefined;
 };
 
 /** Options of a single query: `cached(cache, query, { ttl: "1h" })`. */
@@ -44,17 +54,23 @@ export type QueryOptions = {
   readonly scope?: QueryCacheOptions["scope"];
   /** Overrides the `explain` callback of {@link QueryCacheOptions} for this query. */
   readonly explain?: QueryCacheOptions["explain"];
+  /**
+   * The longest that a committed write waits until no process can serve an older result:
+   * milliseconds, or a string such as "500ms". With 0, only the writing process is sure to read the
+   * write at once. Default: 2 s.
+   */
+  readonly writeWait?: number | string | undefined;
   /** Bypasses the cache and queries the database. Default: false. */
   readonly fresh?: boolean | undefined;
   /**
-   * All tables that the query reads, such as `users` or `shop.orders`. Required to cache raw SQL,
-   * views and functions, whose results must depend on nothing else.
+   * All tables that the query reads, such as `users` or `shop.orders`. Required to cache calls of
+   * user-defined functions, and Prisma's raw SQL and views. The result must depend on nothing else.
    */
   readonly tables?: readonly string[] | undefined;
 };
 
 /** Options for all queries of a database object. */
-export type QueryCacheOptions = Pick<QueryOptions, "ttl" | "grace"> & {
+export type QueryCacheOptions = Pick<QueryOptions, "ttl" | "grace" | "writeWait"> & {
   /**
    * Partitions the cache, for example by tenant: only queries with the same scope share results.
    * Required to cache tables with row-level security. A function is called for each query, and
@@ -79,4 +95,18 @@ export type Explained = {
   readonly tags: readonly string[];
   /** The query's latency in milliseconds. */
   readonly durationMs: number;
+};
+
+/** How one statement has used the cache, over all its parameter values; see `queryStats`. */
+export type StatementStats = {
+  /** The SQL, or a summary of the Prisma operation. */
+  readonly statement: string;
+  readonly hits: number;
+  readonly misses: number;
+  /** Executions that went straight to the database, not counting those in transactions. */
+  readonly bypasses: number;
+  /** The reason for the latest bypass. */
+  readonly bypassReason: string | undefined;
+  /** The changes that invalidate a result, such as "public.issues: rows with the same org_id". */
+  readonly invalidatedBy: readonly string[];
 };

@@ -1,6 +1,8 @@
-// Conservative lexical checks of raw SQL: whether it may read other tables, write, change settings
-// or be nondeterministic. Tables are never guessed: if the SQL or its functions may read any, the
-// result is cached only when the application lists them.
+// Conservative lexical checks of SQL: whether a statement may write, change settings or be
+// nondeterministic. What a query reads is left to the server; see statement-analysis.ts.
+
+import type { Write } from "./query-types.js";
+import { TextMap } from "./text-map.js";
 
 /** Functions that depend on nothing but their operands, and words that stand before a bracket. */
 const safeCalls = new Set(
@@ -24,14 +26,11 @@ const safeCalls = new Set(
   row_number rank dense_rank percent_rank cume_dist ntile lag lead first_value last_value nth_value
   percentile_cont percentile_disc mode stddev variance
   to_tsvector to_tsquery plainto_tsquery phraseto_tsquery websearch_to_tsquery ts_rank ts_rank_cd
-  ts_headline similarity word_similarity`.split(/\s+/),
-);
-
-/** Other words before a table, words that change or lock rows, and functions without brackets. */
-const unsafeWords = new Set(
-  `table into insert update delete merge share nowait skip
-  current_date current_time current_timestamp localtime localtimestamp current_user session_user
-  system_user user current_role current_catalog current_schema`.split(/\s+/),
+  ts_headline similarity word_similarity unaccent date timetz timezone text int4 int8 money
+  make_timestamptz overlaps array_to_json json_to_record jsonb_to_record json_to_recordset
+  jsonb_to_recordset convert_from convert_to quote_literal quote_nullable from join lateral`.split(
+    /\s+/,
+  ),
 );
 
 /** Functions whose results change although no row does, or that are called for their effect. */
@@ -48,80 +47,132 @@ function anyOf(patterns: string): RegExp {
 }
 
 const anyName = String.raw`"(?:[^"]|"")*"|[a-z_\u0080-\uffff][\w$\u0080-\uffff]*`;
-/** Literals, comments, and names with the bracket that makes them calls. */
-const pieces = new RegExp(String.raw`'(?:[^']|'')*'|--|/\*|\$[$a-z_]|(${anyName})(\s*\()?`, "giu");
-/** Texts that PostgreSQL reads as the present time. */
-const moments = /^\s*(?:now|today|tomorrow|yesterday)\s*$/i;
-
-/** In the text of a raw expression, stands for a table, query or call that the walker checks. */
-export const sourceMark = "\u0001";
-/** Stands for any other interpolated part: a value, a column or a name. */
-export const valueMark = "\u0002";
-
-/** The same as `pieces`, with commas, brackets and marks. */
+const stringLiteral = String.raw`e'[^'\\]*(?:(?:\\.|'')[^'\\]*)*'|'[^']*(?:''[^']*)*'`;
+const dollarQuoted = String.raw`(?<tag>\$(?:[a-z_\u0080-\uffff][\w\u0080-\uffff]*)?\$).*?\k<tag>`;
+const comment = String.raw`--[^\n\r]*|/\*.*?\*/`;
+/** Everything between two tokens is white space, numbers, operators or punctuation. */
 const tokens = new RegExp(
-  String.raw`${pieces.source}|[${sourceMark}${valueMark}]\s*\(|[,()[\]]`,
-  "giu",
+  String.raw`(?<literal>${stringLiteral}|${dollarQuoted})|${comment}|\$\d+|(?<name>${anyName})`,
+  "gis",
 );
-/** An item of a FROM list that is no table's name: a mark, a subquery or a call. */
-const checkedSource = new RegExp(String.raw`^[\s(]*(?:${sourceMark}|select\b(?!\$)|\w+\s*\()`, "i");
-const endsFromList = /^(?:select|where|group|having|order|limit|offset|union|intersect|except)$/;
+/** Texts that PostgreSQL reads relative to the present time, such as "today 10:00". */
+const moments = /^[\s\d:.[({",-]*(?:now|today|tomorrow|yesterday)(?:[\s\d:.\])}"+-]*$|,|\s+\d)/i;
 
-/**
- * Why a raw expression may depend on something else than its operands; undefined = it does not.
- * @param whole the whole expression, with marks for the parts that are not text
- */
-export function troubleIn(whole: string): string | undefined {
-  // DISTINCT FROM compares, and LATERAL changes nothing about what follows it.
-  const text = whole.replace(/\bdistinct\s+from\b/gi, "=").replace(/\blateral\b/gi, " ");
-  /** For each open bracket, whether a comma there continues a FROM list. */
-  const inFromList = [false];
-  for (const { 0: token, 1: name, 2: bracket, index } of text.matchAll(tokens)) {
-    const word = name?.toLowerCase() ?? "";
-    const depth = inFromList.length - 1;
-    if (word === "from" || word === "join" || (token === "," && inFromList[depth])) {
-      const rest = text.slice(index + (name ?? token).length);
-      if (!checkedSource.test(rest)) {
-        return name && index > 0 ? `it contains the SQL ${name}` : "it names a table in SQL";
-      }
-      inFromList[depth] = true;
-    } else if (name !== undefined) {
-      if (unsafeWords.has(word)) return `it contains the SQL ${name}`;
-      if (bracket !== undefined && !safeCalls.has(word)) return `it calls ${name}`;
-      if (endsFromList.test(word) && text[index - 1] !== ".") inFromList[depth] = false;
-    } else if (token.startsWith("'")) {
-      if (isMoment(token.slice(1, -1))) return `it contains ${token}`;
-    } else if (token.length > 1) {
-      const isCall = token.endsWith("(");
-      return isCall ? "it calls a function whose name is interpolated" : `it contains ${token}`;
-    }
-    if (/[([]$/.test(token)) inFromList.push(false);
-    else if (/^[)\]]$/.test(token) && depth > 0) inFromList.pop();
-  }
-  return undefined;
+/** What the text of a statement reveals. */
+export type Classification = {
+  /** Whether it is a single query that does not write, except through functions. */
+  readonly isQuestion: boolean;
+  /** Why such a query is never cached. */
+  readonly bypass: string | undefined;
+  /** undefined = it changes nothing. */
+  readonly write: Write | undefined;
+  readonly unknownCalls: readonly string[];
+  readonly mayChangeSettings: boolean;
+};
+
+const classifications = new TextMap((text): Classification => {
+  const calls = unknownCallsIn(text);
+  const writes = mayWrite(text);
+  const isQuestion = !writes && /^[\s(]*(?:select|with|values|table)\b/i.test(wordsOf(text));
+  const byCalls = calls.length > 0 ? { tables: [], calls } : undefined;
+  return {
+    isQuestion,
+    bypass: isQuestion ? (unreadableIn(text) ?? changingIn(text)) : undefined,
+    write: writes ? { tables: targetOf(text), calls, redefines: redefinedBy(text) } : byCalls,
+    unknownCalls: calls,
+    mayChangeSettings: changesSettings(text, false),
+  };
+});
+
+export function classify(text: string): Classification {
+  return classifications.get(text);
 }
 
-/** Why a function that the ORM names may depend on something else; undefined = it does not. */
-export function troubleWithCall(name: string): string | undefined {
-  return troubleIn(`${name}(`);
+/** Syntax that {@link tokens} would misread. */
+function unreadableIn(text: string): string | undefined {
+  const isNested = text.match(tokens)?.some((one) => one.startsWith("/*") && one.includes("/*", 2));
+  if (isNested) return "it contains a nested comment";
+  return /\bu&['"]/i.test(text) ? "it contains a Unicode escape" : undefined;
+}
+
+const dmlTarget = new RegExp(
+  String.raw`^\s*(?:insert\s+into|update|delete\s+from)\s+(?:only\s+)?` +
+    String.raw`(?:(?:${anyName})\s*\.\s*)*(${anyName})`,
+  "i",
+);
+
+/** The table of a plain INSERT, UPDATE or DELETE. */
+function targetOf(text: string): string[] | undefined {
+  const [, name] = dmlTarget.exec(withoutComments(text)) ?? [];
+  return name === undefined || /;\s*\S/.test(wordsOf(text)) ? undefined : [identifierOf(name)];
+}
+
+/** See {@link Write.redefines}. */
+function redefinedBy(text: string): Write["redefines"] {
+  const isBlock = isDoBlock(text);
+  const start = isBlock ? String.raw`\b` : String.raw`(?:^|;)\s*`;
+  const words = isBlock ? text : wordsOf(text);
+  const has = (command: string): boolean => new RegExp(start + command, "i").test(words);
+  if (has(String.raw`alter\s+(?:type|schema)\b[^;]*\brename\b`)) return "any";
+  if (!has(String.raw`(?:alter|drop|truncate|create\s+(?:or|policy))\b`)) return undefined;
+  return [...new Set(withoutComments(text).match(new RegExp(anyName, "gi"))?.map(identifierOf))];
+}
+
+/** A name as PostgreSQL stores it. */
+function identifierOf(name: string): string {
+  if (name.startsWith('"')) return truncated(name.slice(1, -1).replaceAll('""', '"'));
+  return truncated(name.replace(/[A-Z]+/g, (letters) => letters.toLowerCase()));
+}
+
+const nameBytesMax = 63;
+
+/** PostgreSQL silently truncates long names, at a character boundary. */
+export function truncated(name: string): string {
+  if (Buffer.byteLength(name) <= nameBytesMax) return name;
+  return name.slice(0, new TextEncoder().encodeInto(name, new Uint8Array(nameBytesMax)).read);
+}
+
+/** Adds `offset` to the number of each parameter. */
+export function shiftParameters(text: string, offset: number): string {
+  return text.replace(tokens, (token) =>
+    /^\$\d+$/.test(token) ? `$${Number(token.slice(1)) + offset}` : token,
+  );
+}
+
+/** Whether the built-in functions of this name depend only on arguments and session settings. */
+export function isSafeCall(name: string): boolean {
+  return safeCalls.has(name);
 }
 
 /** Whether a value may mean another time tomorrow. */
 export function isMoment(value: unknown): boolean {
-  return typeof value === "string" && value.length < 30 && moments.test(value);
+  return typeof value === "string" && value.length < 60 && moments.test(value);
 }
 
-/** The names of all functions that a statement calls, in lower case. */
+/** All names that precede a parenthesis: functions, but also keywords and aliases. */
 export function callsIn(text: string): string[] {
-  const calls = [...text.matchAll(pieces)].filter(([, name, bracket]) => name && bracket);
-  return calls.map(([, name = ""]) => name.replaceAll('"', "").toLowerCase());
+  const code = withoutComments(text);
+  const parenthesis = /\s*\(/y;
+  const names = new Set<string>();
+  for (const { 0: token, index, groups } of code.matchAll(tokens)) {
+    parenthesis.lastIndex = index + token.length;
+    if (groups?.["name"] !== undefined && parenthesis.test(code)) names.add(identifierOf(token));
+  }
+  return [...names];
+}
+
+function withoutComments(text: string): string {
+  if (!/--|\/\*/.test(text)) return text;
+  return text.replace(tokens, (token) => (/^[-/]/.test(token) ? " " : token));
 }
 
 /** The functions that a statement names, besides those that depend on their operands only. */
-export function unknownCallsIn(text: string): string[] {
-  // The body of a DO block may be a literal.
-  const code = isDoBlock(text) ? text.replaceAll("'", " ") : text;
-  return callsIn(code).filter((name) => !safeCalls.has(name));
+function unknownCallsIn(text: string): string[] {
+  // The body of a DO block is a literal.
+  const code = isDoBlock(text) ? text.replace(/['$]/g, " ") : text;
+  return callsIn(code)
+    .map((name) => name.toLowerCase())
+    .filter((name) => !safeCalls.has(name));
 }
 
 function isDoBlock(text: string): boolean {
@@ -139,13 +190,14 @@ export function changingIn(text: string): string | undefined {
   if (call !== undefined) return `it calls ${call}`;
   const [words] = changingWords.exec(wordsOf(text)) ?? [];
   if (words !== undefined) return /^for/i.test(words) ? "it locks rows" : `it contains ${words}`;
-  const moment = text.match(/'(?:[^']|'')*'/g)?.find((literal) => isMoment(literal.slice(1, -1)));
+  const literals = [...text.matchAll(tokens)].flatMap(({ groups }) => groups?.["literal"] ?? []);
+  const moment = literals.find((literal) => isMoment(literal.replace(/^e?'|'$|\$\w*\$/gi, "")));
   return moment && `it contains ${moment}`;
 }
 
 /** A statement without its literals, quoted names and comments: a column may be called `update`. */
 function wordsOf(text: string): string {
-  return text.replace(/"(?:[^"]|"")*"|'(?:[^']|'')*'|--[^\n]*|\/\*[\s\S]*?\*\//g, " ");
+  return text.replace(tokens, (token) => (/^(?:e?'|["$/-])/i.test(token) ? " " : token));
 }
 
 /** Whether a statement may change rows or tables, by what it says itself. */
@@ -160,9 +212,15 @@ export function mayWrite(text: string): boolean {
   return /\b(?:insert|update|delete|merge|into)\b|;\s*\S/i.test(words);
 }
 
-/** Whether a statement only asks. */
-export function isQuestion(text: string): boolean {
-  return /^[\s(]*(?:select|with|values|table)\b/i.test(wordsOf(text)) && !mayWrite(text);
+export function beginsTransaction(text: string): boolean {
+  return /^\s*(?:begin|start\s+transaction)\b/i.test(text);
+}
+
+/** Whether the last command of a statement commits the transaction. */
+export function endsWithCommit(text: string): boolean {
+  const commit = /(?:^|;)\s*(?:commit|end)(?:\s+(?:work|transaction))?[\s;]*$/i;
+  if (!/\b(?:commit|end)\b/i.test(text)) return false;
+  return commit.test(wordsOf(text).replace(/\bbegin\s+atomic\b.*\bend\b/is, ""));
 }
 
 /** Whether a statement leaves its connection with other settings than before. */
@@ -211,9 +269,4 @@ function lastArgumentIn(rest: string): string {
     else if (token === ")" && depth-- === 0) return rest.slice(start, index);
   }
   return "";
-}
-
-/** Whether a part of a condition may loosen what stands beside it: `id = 1 and a or b`. */
-export function hasAlternative(text: string): boolean {
-  return /\b(?:or|case)\b/i.test(wordsOf(text));
 }

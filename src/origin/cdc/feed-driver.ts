@@ -22,8 +22,8 @@ export type FeedPorts = {
   readonly ping: () => void;
   /** Whether the database still works for this stream. */
   readonly isServed: () => Promise<boolean>;
-  /** Hears up to where everything is invalidated, again and again. */
-  readonly finished?: ((position: LogPosition) => void) | undefined;
+  /** Called whenever the feed's positions may have advanced. */
+  readonly advanced?: (() => void) | undefined;
   /** Stops and continues reading the log. */
   readonly pause: (isPaused: boolean) => void;
 };
@@ -119,7 +119,7 @@ export class FeedDriver {
       if (batch === undefined) break;
       this.#send(batch);
     }
-    this.#ports.finished?.(this.#feed.confirmed);
+    this.#ports.advanced?.();
     if (this.#feed.isFull !== this.#isPaused) this.#throttle();
   }
 

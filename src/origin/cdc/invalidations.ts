@@ -8,7 +8,6 @@ import type { Targets } from "../../changes/targets.js";
 import { CacheError } from "../../model/cache-error.js";
 import { slotOfText } from "../../model/slot.js";
 import type { Cache, CacheClient } from "../../sdk/cache-client.js";
-import type { InvalidateOptions } from "../../sdk/invalidator.js";
 import { queriesName } from "../../sdk/query-board.js";
 
 /** Milliseconds before a failed invalidation is repeated. */
@@ -187,15 +186,9 @@ export class Invalidations {
     const namespace = this.#cache.namespace(name);
     // Never by deletes: with write_through, they would delete the rows.
     if (kind === "keys") await namespace.invalidateKeys(names, options);
-    else if (kind === "tags")
-      await namespace.invalidateTags(names, { ...options, ...waitFor(name) });
+    else if (kind === "tags") await namespace.invalidateTags(names, options);
     else await namespace.invalidateAll(options);
   }
-}
-
-/** Whoever has written reads from the cache again once the position is told: near caches, too. */
-function waitFor(namespace: string): Pick<InvalidateOptions, "wait"> {
-  return namespace === queriesName ? { wait: "all" } : {};
 }
 
 function newLane(): Lane {

@@ -40,7 +40,7 @@ export function loggedTables(
     const queried = queriedOf(picture);
     const templates = mappings.flatMap(({ key, tags }) => (key ? [key, ...tags] : tags));
     const needed = templates.flatMap(({ columns }) => columns);
-    if (queried !== undefined) needed.push(...queried.table.key);
+    if (queried !== undefined) needed.push(...picture.columns);
     const names = new Set<string>();
     for (const { loggedAs, identity } of picture.parts) {
       if (loggedAs === null || (mappings.length === 0 && queried === undefined)) continue;

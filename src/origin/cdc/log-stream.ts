@@ -16,7 +16,7 @@ import { loadPg, loadReplication, type Replication } from "../packages.js";
 import { FeedDriver } from "./feed-driver.js";
 import { leaveSlot } from "./left-slot.js";
 import { type LoggedTables, loggedTables, skipped, tellFeed } from "./log-messages.js";
-import { QueryBoard } from "./query-board.js";
+import { QueryInvalidator } from "./query-invalidator.js";
 import { replayedBy } from "./replicas.js";
 import { type OpenSlot, openSlot, slotError, sweepSlots } from "./slot.js";
 import { statusMessages } from "./standby-status.js";
@@ -34,6 +34,8 @@ export type LogStreamParts = {
   /** How far this worker has followed the log before. */
   readonly followed: LogPosition;
   readonly invalidate: (targets: Targets, signal: AbortSignal) => Promise<void>;
+  /** Counts tags that were invalidated without `invalidate`. */
+  readonly onInvalidated: (tags: number) => void;
   /** How many items the cache has of a namespace. */
   readonly countItems: (namespace: string) => Promise<number>;
   /** Invalidates what may be outdated, since nobody knows what changed there. */
@@ -78,11 +80,10 @@ export async function followLog(parts: LogStreamParts): Promise<void> {
   const library = await loadReplication();
   const config = connectionTo(parts.url) as ClientConfig;
   const acknowledge = { auto: false, timeoutSeconds: 0 };
-  const onWaiting = (reason: string | undefined) => parts.onWaiting("queries", reason);
-  const board = await QueryBoard.open({ ...parts, onWaiting });
+  using queries = await QueryInvalidator.open(parts);
   for (let former: LogStream | undefined; ; ) {
     const service = new library.LogicalReplicationService(config, { acknowledge });
-    const stream: LogStream = new LogStream({ ...parts, board }, service, former);
+    const stream: LogStream = new LogStream({ ...parts, queries }, service, former);
     try {
       await stream.run(library);
       return;
@@ -94,7 +95,7 @@ export async function followLog(parts: LogStreamParts): Promise<void> {
 }
 
 class LogStream {
-  readonly #parts: LogStreamParts & { readonly board: QueryBoard | undefined };
+  readonly #parts: LogStreamParts & { readonly queries: QueryInvalidator | undefined };
   readonly #service: LogicalReplicationService;
   /** The stream before it, whose slot has another name now. */
   readonly #former: LogStream | undefined;
@@ -113,7 +114,7 @@ class LogStream {
   #begun = (_working: Promise<void>): void => undefined;
 
   constructor(
-    parts: LogStreamParts & { readonly board: QueryBoard | undefined },
+    parts: LogStreamParts & { readonly queries: QueryInvalidator | undefined },
     service: LogicalReplicationService,
     former: LogStream | undefined,
   ) {
@@ -184,7 +185,7 @@ class LogStream {
 
   /** Finds the slot and makes everything ready for its stream. Returns its name. */
   async #open(client: Client): Promise<string> {
-    const { database, settings, replicas, signal, invalidate, countItems } = this.#parts;
+    const { database, settings, replicas, signal, invalidate, countItems, queries } = this.#parts;
     const { stream } = client.connection;
     this.#socket = stream;
     this.#client = client;
@@ -200,17 +201,18 @@ class LogStream {
     const hasHeirs = slot.nameFor(catalogue.text) !== undefined;
     const feed = new ChangeFeed({ from: slot.from, replicas: replicas.length, hasHeirs });
     this.#feed = feed;
+    queries?.board.feeds(feed);
     this.#slot = slot;
     const driver = new FeedDriver(feed, {
       snapshot: () => database.snapshot(),
       replicas: replicas.length,
       replayed: (replica) => this.#replayedBy(replica),
-      invalidate,
+      invalidate: queries === undefined ? invalidate : (batch, end) => queries.send(batch, end),
       countItems,
       confirm: (position) => this.#confirm(position),
       ping: () => this.#tell(undefined, true),
       isServed: () => database.isServing(slot.name, client),
-      finished: (position) => this.#parts.board?.finished(position),
+      advanced: () => queries?.advanced(feed),
       pause: (isPaused) => void (isPaused ? stream.pause() : stream.resume()),
     });
     this.#driver = driver;
@@ -241,18 +243,19 @@ class LogStream {
         return positions.every((one) => one !== undefined && one >= position);
       },
       clear: (doubtful) => clear(doubtful, signal),
-      queried: (table) => this.#parts.board?.tagsOf(table) ?? [],
+      queried: (table) => this.#parts.queries?.board.tagsOf(table) ?? [],
       onFollowing: (gap) => onFollowing(feed, gap),
-      onSettled: (present) => void this.#parts.board?.following(present),
+      onSettled: (present) => void this.#parts.queries?.board.following(present),
       onWaiting: (reason) => onWaiting("transactions", reason),
     });
     await this.#watcher.run().catch((error: unknown) => driver.fail(error));
   }
 
   /** Reads the log by another picture of the tables from now on. */
-  #go({ tables }: Catalogue): void {
-    const { settings, board } = this.#parts;
-    this.#tables = loggedTables(settings.tables, tables, board?.queriedOf);
+  #go(catalogue: Catalogue): void {
+    const { settings, queries } = this.#parts;
+    queries?.board.decodesWith(catalogue);
+    this.#tables = loggedTables(settings.tables, catalogue.tables, queries?.board.queriedOf);
   }
 
   #replayedBy(at: number): Promise<LogPosition | undefined> {

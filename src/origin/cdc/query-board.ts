@@ -1,131 +1,157 @@
-// Publishes query caching metadata to applications: which tables the worker follows, and the WAL
-// position up to which changes are invalidated. The metadata expires unless a worker renews it, so
-// applications fall back to the database soon after the last worker stops.
+// Builds the board, which tells applications the tables and columns that the worker tracks for
+// query caching, and gives the change feed the same tags.
 
-import { createHash } from "node:crypto";
-import { setTimeout as delay } from "node:timers/promises";
-import { type LogPosition, positionText } from "../../changes/log-position.js";
-import { QueriedRows } from "../../changes/queried-rows.js";
-import { type Catalogue, gapOf, type SchemaSnapshot } from "../../changes/schema-snapshot.js";
-import { CacheError } from "../../model/cache-error.js";
-import type { CacheClient } from "../../sdk/cache-client.js";
-import { json } from "../../sdk/codec.js";
-import type { NamespaceClient } from "../../sdk/namespace-client.js";
+import { createHash, randomUUID } from "node:crypto";
+import type { ChangeFeed } from "../../changes/change-feed.js";
+import type { LogPosition } from "../../changes/log-position.js";
+import { type QueriedColumn, QueriedRows } from "../../changes/queried-rows.js";
+import {
+  type Catalogue,
+  gapOf,
+  nameOf,
+  type SchemaSnapshot,
+} from "../../changes/schema-snapshot.js";
 import {
   type QueryBoard as Board,
-  boardKey,
-  databaseIdQuery,
+  columnTag,
   type FollowedTable,
+  type KeyColumn,
   type KeyKind,
-  positionKey,
+  pausedReason,
   queriesName,
   rowTag,
   tableName,
   tableTag,
+  tableWideTags,
   type ViewParts,
+  valueTag,
   wholeTag,
 } from "../../sdk/query-board.js";
-import { type Database, databaseTrouble } from "../database.js";
+import { cure, type Database, databaseTrouble } from "../database.js";
 import { isAt, type OriginSettings } from "../origin-options.js";
-import { relationsOf, writersOf } from "./relations.js";
+import { type Relation, relationsOf, writersOf } from "./relations.js";
+import type { UnreadTables } from "./unread-tables.js";
 
 export type QueryBoardParts = {
   readonly settings: Pick<OriginSettings, "queries" | "replicas">;
   readonly database: Database;
-  readonly client: CacheClient;
-  /** Why applications cannot cache anything; undefined = they can. */
-  readonly onWaiting: (reason: string | undefined) => void;
+  readonly databaseId: string;
+  readonly unread: UnreadTables;
+  /** Reports a problem by its subject; undefined = it is over. */
+  readonly onWaiting: (about: string, reason: string | undefined) => void;
 };
 
-/** Milliseconds for which a board is valid, and after which it is renewed. */
-const validMs = 10_000;
-const renewMs = 2000;
-/** Milliseconds between two notes of the position. */
-const positionMs = 5;
+/** What the system catalogs said at one time. */
+type Description = {
+  readonly catalogue: Catalogue;
+  readonly relations: readonly Relation[];
+  readonly writers: readonly string[];
+  readonly settled: ReadonlySet<string>;
+};
+
+/** Changes that were read before a column had tags must be invalidated before it is announced. */
+type TaggedColumn = QueriedColumn & { readonly usableAt: LogPosition };
+
+const unlisted = "is not listed in the origin worker's queries option";
+const isNew = "is new; caching starts once older transactions have ended";
+
+const refreshMs = 2000;
+/** The feed groups targets by namespace, so each table gets a name that no namespace can have. */
+const feedPrefix = `${queriesName} of `;
+
+/** The table whose tags the feed has under this name; undefined for a real namespace. */
+export function tableOfFeedNamespace(namespace: string): string | undefined {
+  return namespace.startsWith(feedPrefix) ? namespace.slice(feedPrefix.length) : undefined;
+}
 
 export class QueryBoard {
   readonly #parts: QueryBoardParts;
-  readonly #id: string;
-  readonly #items: NamespaceClient<unknown>;
-  #written = { version: "", at: Number.NEGATIVE_INFINITY };
-  #isWriting = false;
+  /** Part of all cache keys: an earlier worker may have paused tables or tagged other columns. */
+  readonly #epoch = randomUUID();
+  /** By table. No column is removed, since cached results may still have its tags. */
+  readonly #columns = new Map<string, TaggedColumn[]>();
+  #feed: ChangeFeed | undefined;
+  #schemaInUse = "";
+  #description: Description | undefined;
+  #refreshAt = 0;
+  #isRefreshing = false;
+  #board: Board | undefined;
+  /** The position at which the board gains a column. */
+  #rebuildAt: LogPosition | undefined;
   /** Tables that applications may know; undefined = none were told yet. */
   #listed: Set<string> | undefined;
   /** Others, with the transaction that was next when they were found. */
   readonly #new = new Map<string, bigint>();
-  #position: LogPosition = 0n;
-  #isTelling = false;
 
-  private constructor(parts: QueryBoardParts, id: string) {
+  constructor(parts: QueryBoardParts) {
     this.#parts = parts;
-    this.#id = id;
-    this.#items = parts.client.namespace(queriesName, { codec: json<unknown>() });
-  }
-
-  /** Returns undefined if no results of queries are to be invalidated. */
-  static async open(parts: QueryBoardParts): Promise<QueryBoard | undefined> {
-    if (parts.settings.queries === undefined) return undefined;
-    const [row] = await parts.database.rows<Record<string, string>>(databaseIdQuery);
-    return new QueryBoard(parts, Object.values(row ?? {})[0] ?? "");
   }
 
   /** The tags of all results that read a table. */
   tagsOf(picture: SchemaSnapshot): readonly string[] {
     if (!this.#isWanted(picture)) return [];
-    const name = tableName(picture.schema, picture.table);
-    return [tableTag(this.#id, name), wholeTag(this.#id, name)];
+    return tableWideTags(this.#parts.databaseId, tableName(picture.schema, picture.table));
   }
 
   /** How a change of a table's rows reaches the results; undefined = nobody caches them. */
   readonly queriedOf = (picture: SchemaSnapshot): QueriedRows | undefined => {
     if (!this.#isWanted(picture) || gapOf(picture) !== undefined) return undefined;
+    const { databaseId } = this.#parts;
     const name = tableName(picture.schema, picture.table);
     return new QueriedRows({
-      namespace: queriesName,
-      any: tableTag(this.#id, name),
-      all: wholeTag(this.#id, name),
+      namespace: feedPrefix + name,
+      any: tableTag(databaseId, name),
+      all: wholeTag(databaseId, name),
       key: keyOf(picture).map(([column]) => column),
-      tagOf: (key) => rowTag(this.#id, name, key),
+      tagOf: (key) => rowTag(databaseId, name, key),
+      columns: this.#columnsOf(name),
     });
   };
 
-  /** Nothing is outdated that changed before, and changes of these tables arrive. */
+  /** Changes go to this feed from now on. */
+  feeds(feed: ChangeFeed): void {
+    this.#feed = feed;
+  }
+
+  /** The WAL is decoded with this schema from now on. */
+  decodesWith({ text }: Catalogue): void {
+    this.#schemaInUse = text;
+  }
+
+  /** Call regularly, once everything that the last schema change affected is invalidated. */
   async following(catalogue: Catalogue): Promise<void> {
-    const isDue = performance.now() - this.#written.at > renewMs;
-    if (this.#isWriting || (this.#written.version === catalogue.text && !isDue)) return;
-    this.#isWriting = true;
+    const { database, onWaiting } = this.#parts;
+    const isSame = this.#description?.catalogue.text === catalogue.text && this.#new.size === 0;
+    if (this.#isRefreshing || (isSame && performance.now() < this.#refreshAt)) return;
+    this.#isRefreshing = true;
     try {
-      const board = await this.#describe(catalogue);
-      await this.#write(board);
-      // The last note of the position may have failed, or been lost, with no change after it.
-      if (!this.#isTelling) void this.#tell();
-      const isWhole = this.#new.size === 0;
-      this.#written = { version: isWhole ? catalogue.text : "", at: performance.now() };
-      this.#parts.onWaiting(undefined);
+      const names = catalogue.tables.map(({ schema, table }) => tableName(schema, table));
+      const settled = new Set(await this.#settledOf(names));
+      const [relations, writers] = [await relationsOf(database), await writersOf(database)];
+      this.#description = { catalogue, relations, writers, settled };
+      this.#refreshAt = performance.now() + refreshMs;
+      onWaiting("queries", rejectedWritesIn(catalogue));
     } catch (error) {
-      this.#parts.onWaiting(`query caching is unavailable: ${databaseTrouble(error)}`);
+      this.#description = undefined;
+      onWaiting("queries", `query caching is unavailable: ${databaseTrouble(error)}`);
     } finally {
-      this.#isWriting = false;
+      this.#board = undefined;
+      this.#isRefreshing = false;
     }
   }
 
-  /** Everything up to the position is invalidated. */
-  finished(position: LogPosition): void {
-    if (position <= this.#position) return;
-    this.#position = position;
-    if (!this.#isTelling) void this.#tell();
+  /** Call after a table was paused or resumed. */
+  statesChanged(): void {
+    this.#board = undefined;
   }
 
-  async #tell(): Promise<void> {
-    this.#isTelling = true;
-    for (let published = 0n; published < this.#position; ) {
-      published = this.#position;
-      // It counts only while the board is valid, and is told again with the next board.
-      const value = positionText(published);
-      await this.#items.set(positionKey(this.#id), value, { ttl: "1d" }).catch(() => undefined);
-      await delay(positionMs);
-    }
-    this.#isTelling = false;
+  /** The board; undefined while it would not describe the schema in use. */
+  current(): Board | undefined {
+    const [description, feed] = [this.#description, this.#feed];
+    if (feed === undefined || description?.catalogue.text !== this.#schemaInUse) return undefined;
+    if (this.#rebuildAt !== undefined && feed.confirmed >= this.#rebuildAt) this.#board = undefined;
+    this.#board ??= this.#build(description, feed);
+    return this.#board;
   }
 
   #isWanted(picture: SchemaSnapshot): boolean {
@@ -133,29 +159,61 @@ export class QueryBoard {
     return queries === "all" || queries.some(isAt(picture));
   }
 
-  async #describe(catalogue: Catalogue): Promise<Board> {
+  #columnsOf(table: string): TaggedColumn[] {
+    const columns = this.#columns.get(table) ?? [];
+    this.#columns.set(table, columns);
+    return columns;
+  }
+
+  #build({ catalogue, relations, writers, settled }: Description, feed: ChangeFeed): Board {
+    const { unread, settings } = this.#parts;
     const tables: Record<string, FollowedTable | string> = {};
+    const uncached: Record<string, FollowedTable["changes"]> = {};
     const views: Record<string, ViewParts> = {};
-    const pictures = new Map(
-      catalogue.tables.map((one) => [tableName(one.schema, one.table), one]),
-    );
-    const settled = await this.#settledOf([...pictures.keys()]);
-    for (const { name, trouble, view, ...facts } of await relationsOf(this.#parts.database)) {
+    const wanted = catalogue.tables.filter((one) => this.#isWanted(one));
+    const pictures = new Map(wanted.map((one) => [tableName(one.schema, one.table), one]));
+    this.#rebuildAt = undefined;
+    for (const relation of relations) {
+      const { name, trouble = unlisted, view, changes } = relation;
       if (view !== undefined) views[name] = view;
       const picture = pictures.get(name);
-      if (picture === undefined || !this.#isWanted(picture)) {
-        tables[name] = trouble ?? "is not listed in the origin worker's queries option";
-      } else if (!settled.has(name)) {
-        tables[name] = "is new; caching starts once older transactions have ended";
-      } else
-        tables[name] = gapOf(picture) ?? {
-          key: keyOf(picture),
-          version: versionOf(picture),
-          ...facts,
-        };
+      const gap = picture === undefined ? trouble : gapOf(picture);
+      if (gap !== undefined || unread.stateOf(name) === "paused") uncached[name] = changes;
+      if (picture === undefined || gap !== undefined) tables[name] = gap ?? trouble;
+      else tables[name] = settled.has(name) ? this.#entryOf(relation, picture, feed) : isNew;
     }
-    const writers = await writersOf(this.#parts.database);
-    return { hasReplicas: this.#parts.settings.replicas.length > 0, tables, views, writers };
+    const schemaVersion = hashOf([catalogue.text, views]);
+    const hasReplicas = settings.replicas.length > 0;
+    const fields = { schemaVersion, hasReplicas, tables, uncached, views, writers };
+    return { id: hashOf(fields), ...fields };
+  }
+
+  #entryOf(relation: Relation, picture: SchemaSnapshot, feed: ChangeFeed): FollowedTable | string {
+    const { name, changes, security } = relation;
+    const { unread } = this.#parts;
+    if (unread.stateOf(name) !== "active") return pausedReason;
+    const { oid, columns, key, shape, labels } = picture;
+    return {
+      version: hashOf([this.#epoch, unread.generationOf(name), oid, columns, key, shape, labels]),
+      key: keyOf(picture),
+      columns: relation.columns.filter(([column]) => this.#tag(name, column, feed)),
+      changes,
+      ...security,
+    };
+  }
+
+  /** Tags changes with a column's values from now on. Returns whether results may rely on that. */
+  #tag(table: string, name: string, feed: ChangeFeed): boolean {
+    const columns = this.#columnsOf(table);
+    let column = columns.find((one) => one.name === name);
+    if (column === undefined) {
+      const all = columnTag(this.#parts.databaseId, table, name);
+      column = { name, all, tagOf: (value) => valueTag(all, value), usableAt: feed.barrier };
+      columns.push(column);
+    }
+    if (feed.confirmed >= column.usableAt) return true;
+    this.#rebuildAt = column.usableAt;
+    return false;
   }
 
   /**
@@ -165,7 +223,8 @@ export class QueryBoard {
   async #settledOf(names: readonly string[]): Promise<ReadonlySet<string>> {
     this.#listed ??= new Set(names);
     const listed = this.#listed;
-    for (const name of listed) if (!names.includes(name)) listed.delete(name);
+    const present = new Set(names);
+    for (const name of listed) if (!present.has(name)) listed.delete(name);
     const others = names.filter((name) => !listed.has(name));
     if (others.length === 0) return listed;
     const { oldest, next } = await this.#parts.database.snapshot();
@@ -177,27 +236,23 @@ export class QueryBoard {
     }
     return listed;
   }
-
-  async #write(board: Board): Promise<void> {
-    const write = () => this.#items.set(boardKey(this.#id), board, { ttl: validMs });
-    try {
-      await write();
-    } catch (error) {
-      if (!(error instanceof CacheError) || error.code !== "UNKNOWN_NAMESPACE") throw error;
-      await this.#parts.client.admin.createNamespace(queriesName, {});
-      await write();
-    }
-  }
 }
 
-/** Another one = the same query has another result, whatever the rows are. */
-function versionOf({ oid, columns, key, shape, labels }: SchemaSnapshot): string {
-  const text = JSON.stringify([oid, columns, key, shape, labels]);
-  return createHash("sha256").update(text).digest("base64url").slice(0, 8);
+function hashOf(value: unknown): string {
+  return createHash("sha256").update(JSON.stringify(value)).digest("base64url").slice(0, 12);
+}
+
+/** Names a published table without a replica identity, as FOR ALL TABLES produces them. */
+function rejectedWritesIn({ tables }: Catalogue): string | undefined {
+  const table = tables.find(({ parts }) =>
+    parts.some(({ loggedAs, identity }) => loggedAs !== null && identity?.length === 0),
+  );
+  const problem = "is published without a primary key, so PostgreSQL rejects UPDATE and DELETE";
+  return table && `${nameOf(table)} ${problem}; ${cure}`;
 }
 
 /** Nothing, if a value of the key could look different in a query and in the log. */
-function keyOf({ key }: SchemaSnapshot): readonly (readonly [string, KeyKind])[] {
+function keyOf({ key }: SchemaSnapshot): readonly KeyColumn[] {
   const typed = key.filter(({ kind }) => kind !== null);
   if (typed.length < key.length) return [];
   return typed.map(({ name, kind }) => [name, kind as KeyKind]);

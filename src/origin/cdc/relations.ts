@@ -1,11 +1,18 @@
 // Reads the catalog facts about all tables and views that query caching needs: what else a write
 // changes (cascades, triggers), and what besides rows a result depends on (policies, functions).
 
-import type { FollowedTable, ViewParts } from "../../sdk/query-board.js";
+import {
+  type FollowedTable,
+  type KeyColumn,
+  keyKindSql,
+  partitionReason,
+  type ViewParts,
+} from "../../sdk/query-board.js";
 import type { Database } from "../database.js";
 
-export type Relation = Pick<FollowedTable, "guards" | "calls" | "changes"> & {
+export type Relation = Pick<FollowedTable, "columns" | "changes"> & {
   readonly name: string;
+  readonly security: Pick<FollowedTable, "guards" | "calls" | "exemptOwner">;
   /** undefined = it is no view. */
   readonly view: ViewParts | undefined;
   /** Why no results of it can be cached, whatever the log has; undefined = they can. */
@@ -17,6 +24,8 @@ type RelationRow = {
   readonly kind: string;
   readonly isPart: boolean;
   readonly isSecured: boolean;
+  readonly exemptOwner: string | null;
+  readonly columns: readonly KeyColumn[];
   /** Other tables that its policies look at, and whether they call functions of one's own. */
   readonly guards: readonly string[];
   readonly isGuardedByCalls: boolean;
@@ -25,7 +34,7 @@ type RelationRow = {
   readonly definition: string | null;
   /** The functions that a view or the policies call. */
   readonly calls: readonly string[];
-  /** Whether triggers or rules do something else with a write. */
+  /** Whether a write may change other tables through triggers, rules or inheritance. */
   readonly isTriggered: boolean;
   /** Tables whose rows a write changes by a foreign key. */
   readonly cascades: readonly string[];
@@ -34,10 +43,29 @@ type RelationRow = {
 /** Lower numbers belong to PostgreSQL's own objects. */
 const firstOwnOid = 16_384;
 
+/** Each column adds up to two tags to the invalidation of a row. */
+const taggedColumnsMax = 8;
+
+/**
+ * The columns of table `c` by which queries probably select: those that lead an index, belong to a
+ * unique index or foreign key, or are named like one. A single-column primary key has row tags.
+ */
+export const taggedColumnsSql = `SELECT attname::text AS name, ${keyKindSql} AS kind
+  FROM pg_attribute CROSS JOIN LATERAL (SELECT count(*) > 0 AS indexed,
+      bool_or(indisunique AND indnkeyatts = 1) AS "unique",
+      bool_or(indisprimary AND indnkeyatts = 1) AS "primary"
+    FROM pg_index WHERE indrelid = attrelid
+      AND (indkey[0] = attnum OR indisunique AND attnum = ANY (indkey))) i
+  CROSS JOIN LATERAL (SELECT attname ~ '(_id|Id)$|^tenant$' OR EXISTS (SELECT FROM pg_constraint
+    WHERE conrelid = attrelid AND contype = 'f' AND attnum = ANY (conkey)) AS refers) f
+  WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped AND attgenerated = ''
+    AND ${keyKindSql} IS NOT NULL AND (indexed OR refers) AND "primary" IS NOT TRUE
+  ORDER BY "unique" IS NOT TRUE, NOT refers, NOT indexed, attnum LIMIT ${taggedColumnsMax}`;
+
 // Definitions are read as trees: pg_get_viewdef would wait for the locks of a migration. The first
 // nine kinds of SQLVALUEFUNCTION are CURRENT_DATE and its relatives.
 const relations = String.raw`
-  WITH policy AS (
+  WITH policy AS NOT MATERIALIZED (
     SELECT polrelid, refclassid, refobjid FROM pg_policy p
     JOIN pg_depend ON classid = 'pg_policy'::regclass AND objid = p.oid
   ), definition AS (
@@ -51,9 +79,17 @@ const relations = String.raw`
       WHERE pg_proc.oid = id[1]::oid
       UNION ALL SELECT owner, 'now' FROM definition WHERE tree ~ 'SQLVALUEFUNCTION :op [0-8] '
     ) AS calls GROUP BY owner
+  ), cascading AS (
+    SELECT confrelid, array_agg(DISTINCT concat(s.nspname, '.', t.relname)) AS names
+    FROM pg_constraint JOIN pg_class t ON t.oid = conrelid
+      JOIN pg_namespace s ON s.oid = t.relnamespace
+    WHERE contype = 'f' AND (confdeltype IN ('c', 'n', 'd') OR confupdtype IN ('c', 'n', 'd'))
+    GROUP BY confrelid
   )
   SELECT concat(nspname, '.', c.relname) AS name, c.relkind AS kind, c.relispartition AS "isPart",
     c.relrowsecurity AS "isSecured",
+    CASE WHEN NOT c.relforcerowsecurity THEN pg_get_userbyid(c.relowner) END AS "exemptOwner",
+    to_json(ARRAY(SELECT json_build_array(name, kind) FROM (${taggedColumnsSql}) t)) AS columns,
     ARRAY(SELECT DISTINCT concat(s.nspname, '.', t.relname) FROM policy p
       JOIN pg_class t ON p.refclassid = 'pg_class'::regclass AND t.oid = refobjid
       JOIN pg_namespace s ON s.oid = t.relnamespace
@@ -69,15 +105,14 @@ const relations = String.raw`
       AS definition,
     COALESCE(called.names, '{}') AS calls,
     EXISTS (SELECT FROM pg_trigger WHERE tgrelid = c.oid AND NOT tgisinternal AND tgenabled <> 'D')
-      OR EXISTS (SELECT FROM pg_rewrite WHERE ev_class = c.oid AND ev_type <> '1') AS "isTriggered",
-    ARRAY(SELECT concat(s.nspname, '.', t.relname) FROM pg_constraint k
-      JOIN pg_class t ON t.oid = conrelid JOIN pg_namespace s ON s.oid = t.relnamespace
-      WHERE confrelid = c.oid AND contype = 'f'
-        AND (confdeltype IN ('c', 'n', 'd') OR confupdtype IN ('c', 'n', 'd'))) AS cascades
+      OR c.relhasrules OR c.relkind = 'r' AND c.relhassubclass
+      OR EXISTS (SELECT FROM pg_inherits WHERE inhrelid = c.oid) AS "isTriggered",
+    COALESCE(cascading.names, '{}') AS cascades
   FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
-  LEFT JOIN called ON owner = c.oid
+  LEFT JOIN called ON owner = c.oid LEFT JOIN cascading ON confrelid = c.oid
   WHERE c.relkind IN ('r', 'p', 'v', 'm', 'f') AND c.relpersistence <> 't'
-    AND nspname <> ALL (ARRAY['information_schema', 'holdfast']) AND NOT nspname ^@ 'pg_'`;
+    AND nspname <> ALL (ARRAY['information_schema', 'holdfast']) AND NOT nspname ^@ 'pg_'
+  ORDER BY c.oid`;
 
 const kinds: Readonly<Record<string, string>> = {
   v: "is a view; list its underlying tables instead",
@@ -90,13 +125,24 @@ export async function relationsOf(database: Database): Promise<readonly Relation
   const byName = new Map(rows.map((one) => [one.name, one]));
   return rows.map((row) => {
     const { name, kind, isPart, isSecured, guards, isGuardedByCalls, sources, calls } = row;
-    const trouble = isPart ? "is a partition; query its parent table instead" : kinds[kind];
-    const secured = isSecured
-      ? { guards: isGuardedByCalls ? ("any" as const) : guards, calls }
+    const trouble = isPart ? partitionReason : kinds[kind];
+    const security = isSecured
+      ? {
+          guards: isGuardedByCalls ? ("any" as const) : guards,
+          calls,
+          exemptOwner: row.exemptOwner,
+        }
       : {};
     const view =
       kind === "v" ? { reads: sources, calls, version: row.definition ?? "" } : undefined;
-    return { name, trouble, view, changes: changesOf(name, byName), ...secured };
+    return {
+      name,
+      trouble,
+      view,
+      changes: changesOf(name, byName),
+      columns: row.columns,
+      security,
+    };
   });
 }
 
@@ -104,7 +150,8 @@ export async function relationsOf(database: Database): Promise<readonly Relation
 export async function writersOf(database: Database): Promise<readonly string[]> {
   const functions = await database.rows<{ name: string }>(
     `SELECT DISTINCT lower(proname) AS name FROM pg_proc
-     WHERE oid >= ${firstOwnOid} AND provolatile = 'v' AND prorettype <> 'trigger'::regtype`,
+     WHERE oid >= ${firstOwnOid} AND provolatile = 'v' AND prorettype <> 'trigger'::regtype
+     ORDER BY name`,
   );
   return functions.map(({ name }) => name);
 }

@@ -1,69 +1,129 @@
-// Checks a database for query caching on all tables: finds tables that are not published, or whose
-// updates PostgreSQL would reject once they are.
+// Checks a database for query caching: finds tables that are not published, whose updates
+// PostgreSQL rejects while they are, or whose old values the WAL lacks. No suggested SQL makes
+// PostgreSQL reject a write, on a present table or a later one.
 
 import { pictureOf } from "../catalogue.js";
+import { taggedColumnsSql } from "../cdc/relations.js";
 import type { Database } from "../database.js";
+import { isAt, type OriginSettings } from "../origin-options.js";
 import { better, needed, type OriginFinding, quoted, tableInSql } from "./finding.js";
 
 type TableRow = {
   readonly schema: string;
   readonly table: string;
-  /** Whether the log can say which row was updated or deleted. */
-  readonly hasIdentity: boolean;
   readonly oid: string;
-  /** Partitions are published under the name of their table. */
-  readonly isPart: boolean;
+  /** The top of its partition tree, or the table itself. */
+  readonly root: string;
+  readonly isPartitioned: boolean;
+  readonly hasPrimaryKey: boolean;
+  /** The columns whose old values are in the WAL; null = all. */
+  readonly identity: readonly string[] | null;
+  /** The columns by which results are invalidated. */
+  readonly tagged: readonly string[];
+  /** REPLICA IDENTITY FULL blocks updates while a publication omits a column. */
+  readonly mayBeFull: boolean;
 };
 
 const everyTable = `
   SELECT nspname AS schema, relname AS "table", c.oid::text AS oid,
-    relkind = 'p' OR relreplident = 'f' OR CASE relreplident
-      WHEN 'd' THEN EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisprimary
-        AND indimmediate)
-      WHEN 'i' THEN EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisreplident)
-      ELSE false END AS "hasIdentity",
-    relispartition AS "isPart"
+    COALESCE(pg_partition_root(c.oid)::oid, c.oid)::text AS root, relkind = 'p' AS "isPartitioned",
+    EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisprimary AND indimmediate)
+      AS "hasPrimaryKey",
+    CASE WHEN relreplident <> 'f' THEN ARRAY(SELECT attname::text FROM pg_index JOIN pg_attribute
+        ON attrelid = c.oid AND attnum = ANY ((indkey::int2[])[0 : indnkeyatts - 1])
+      WHERE indrelid = c.oid AND indimmediate AND CASE relreplident
+        WHEN 'd' THEN indisprimary WHEN 'i' THEN indisreplident END) END AS identity,
+    ARRAY(SELECT name FROM (${taggedColumnsSql}) t) AS tagged,
+    NOT EXISTS (SELECT FROM pg_attribute WHERE attrelid = c.oid AND attgenerated <> ''
+        AND current_setting('server_version_num')::int >= 180000)
+      AND NOT EXISTS (SELECT FROM pg_publication_rel r WHERE to_jsonb(r) ->> 'prattrs' IS NOT NULL
+        AND prrelid IN (c.oid, pg_partition_root(c.oid)::oid)) AS "mayBeFull"
   FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
   WHERE relkind IN ('r', 'p') AND relpersistence = 'p'
     AND nspname <> ALL (ARRAY['information_schema', 'holdfast']) AND NOT nspname ^@ 'pg_'
   ORDER BY nspname, relname`;
 
-/** Findings in an order in which their SQL never makes PostgreSQL refuse a write of others. */
+/** The findings, in the order in which their SQL must run. */
 export async function queryFindings(
   database: Database,
-  publication: string,
+  { publication, queries }: Pick<OriginSettings, "publication" | "queries">,
 ): Promise<readonly OriginFinding[]> {
+  if (queries === undefined) return [];
   const tables = await database.rows<TableRow>(everyTable);
-  const { tables: pictures } = await pictureOf(database, {
-    publication,
-    tables: [],
-    queries: "all",
-  });
-  // A partitioned table is published by its partitions, or they by it.
-  const unpublished = new Set(
-    pictures.flatMap(({ oid, parts }) => {
-      const lacking = parts.filter(({ loggedAs, isLogged }) => isLogged && loggedAs === null);
-      return lacking.length === 0 ? [] : [oid, ...lacking.map((part) => part.oid)];
+  if (queries === "all") {
+    const findings = await publicationFindings(database, publication, tables);
+    return [...findings, ...tables.flatMap(oldValueFindings)];
+  }
+  // The publication of listed tables is checked with that of mapped ones.
+  const roots = new Set(tables.filter((one) => queries.some(isAt(one))).map(({ oid }) => oid));
+  return tables.filter(({ root }) => roots.has(root)).flatMap(oldValueFindings);
+}
+
+async function publicationFindings(
+  database: Database,
+  publication: string,
+  tables: readonly TableRow[],
+): Promise<OriginFinding[]> {
+  const catalogue = await pictureOf(database, { publication, tables: [], queries: "all" });
+  const parts = new Map(catalogue.tables.map((one) => [one.oid, one.parts]));
+  const published = new Set(
+    [...parts.values()].flat().flatMap(({ oid, loggedAs }) => (loggedAs === null ? [] : oid)),
+  );
+  // A later partition inherits a primary key, but no replica identity.
+  const unsafe = new Set(
+    tables.flatMap((one) => {
+      const isSafe = one.isPartitioned ? one.hasPrimaryKey : !isKeyless(one) || one.mayBeFull;
+      return isSafe ? [] : one.oid;
     }),
   );
+  const findings = tables.flatMap((one) => {
+    const name = tableInSql(one);
+    if (published.has(one.oid) && isKeyless(one)) {
+      const problem = `${name} has no primary key, so PostgreSQL rejects its updates and deletes`;
+      return needed(problem, one.mayBeFull ? fullIdentity(one) : `-- give ${name} a primary key`);
+    }
+    const problem = `${name} has no primary key, so it cannot be published as it is`;
+    if (unsafe.has(one.oid)) return better(problem, `-- give ${name} a primary key`);
+    return isKeyless(one) && !unsafe.has(one.root) ? better(problem, fullIdentity(one)) : [];
+  });
   const exists = "SELECT FROM pg_publication WHERE pubname = $1";
   const isThere = (await database.rows(exists, [publication])).length > 0;
-  const findings = tables
-    .filter(({ hasIdentity }) => !hasIdentity)
-    .map((one) => {
-      const effect = "so PostgreSQL rejects its updates and deletes once it is published";
-      const cure = `ALTER TABLE ${tableInSql(one)} REPLICA IDENTITY FULL;`;
-      const finding = isThere && unpublished.has(one.oid) ? better : needed;
-      return finding(`${tableInSql(one)} has no primary key, ${effect}`, cure);
-    });
+  const missing = tables.filter(({ oid, root }) => {
+    const own = parts.get(oid) ?? [];
+    if (oid !== root || unsafe.has(oid) || own.some((part) => unsafe.has(part.oid))) return false;
+    return !isThere || own.some((part) => part.isLogged && !published.has(part.oid));
+  });
+  const list = missing.map(tableInSql).join(", ");
   if (!isThere) {
-    const all = "FOR ALL TABLES WITH (publish_via_partition_root = true)";
-    const cure = `CREATE PUBLICATION ${quoted(publication)} ${all};`;
-    return [...findings, needed(`publication ${publication} does not exist`, cure)];
+    // FOR ALL TABLES would include later tables that have no primary key.
+    const what = `${list && `FOR TABLE ${list} `}WITH (publish_via_partition_root = true)`;
+    const cure = `CREATE PUBLICATION ${quoted(publication)} ${what};`;
+    // Someone who runs only what is needed must not publish a table without its identity.
+    const first = findings.map((one) => ({ ...one, isNeeded: !one.cure.startsWith("--") }));
+    return [...first, needed(`publication ${publication} does not exist`, cure)];
   }
-  const left = tables.filter((one) => unpublished.has(one.oid) && !one.isPart).map(tableInSql);
-  if (left.length === 0) return findings;
-  const problem = `queries that read ${left.join(", ")} are not cached: not in the publication`;
-  const cure = `ALTER PUBLICATION ${quoted(publication)} ADD TABLE ${left.join(", ")};`;
+  if (missing.length === 0) return findings;
+  const problem = `queries that read ${list} are not cached: not in the publication`;
+  const cure = `ALTER PUBLICATION ${quoted(publication)} ADD TABLE ${list};`;
   return [...findings, better(problem, cure)];
+}
+
+function oldValueFindings(table: TableRow): OriginFinding[] {
+  const { identity, tagged, mayBeFull } = table;
+  const lacking = identity?.length ? tagged.filter((name) => !identity.includes(name)) : [];
+  if (lacking.length === 0) return [];
+  const problem =
+    `the WAL lacks the old values of ${lacking.join(", ")} in ${tableInSql(table)}, ` +
+    "so each update or delete invalidates all queries that select by them";
+  const byIndex =
+    "-- create a unique index with these columns and the primary key, for REPLICA IDENTITY";
+  return [better(problem, mayBeFull ? fullIdentity(table) : byIndex)];
+}
+
+function isKeyless({ isPartitioned, identity }: TableRow): boolean {
+  return !isPartitioned && identity?.length === 0;
+}
+
+function fullIdentity(table: TableRow): string {
+  return `ALTER TABLE ${tableInSql(table)} REPLICA IDENTITY FULL;`;
 }

@@ -167,8 +167,10 @@ export class Claims<Value> {
     const { key, settings } = question;
     const until = begunAt + settings.hardMs;
     let claim = first;
+    let isOriginLimited = this.#home.parts.fallback.paceOf(this.#home.name).perSecond !== undefined;
     for (let refused = 1; claim?.status === "LOADING"; ) {
       if (isInLoader()) checkEnds(nameOfLoad(this.#home.parts.router, this.#home.name, key));
+      isOriginLimited ||= claim.originBusy === true;
       const askedAt = performance.now();
       const waitMs = Math.ceil(until - askedAt);
       if (waitMs <= 0 && claim.originBusy) throw busyError(settings.hardMs);
@@ -183,7 +185,16 @@ export class Claims<Value> {
         await delay(Math.min(left, backoffDelay(refused++, crowdedBackoff)));
       }
     }
-    return claim;
+    // Under a load limit, the lease is also the permit.
+    if (!settings.waitOnce || claim === first || isOriginLimited) return claim;
+    return this.#passOn(question, claim);
+  }
+
+  /** Passes a lease to the next waiting caller. This one loads without it. */
+  #passOn({ key }: LoadQuestion<Value>, claim: Claim<Value> | undefined): Claim<Value> | undefined {
+    if (claim?.status !== "MISS") return claim;
+    this.#calls.giveBack(key, claim);
+    return { ...claim, token: undefined };
   }
 }
 

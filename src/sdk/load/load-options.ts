@@ -75,6 +75,11 @@ export type LoadOptions<Value> = {
   readonly ttlJitterPct?: number | undefined;
   /** When storing the value is acknowledged. Default: the namespace's `write_concern`. */
   readonly writeConcern?: WriteConcern | undefined;
+  /**
+   * If another caller's load stores nothing, all waiting callers load concurrently instead of in
+   * turn. For values that may be invalidated faster than they load. Default: false.
+   */
+  readonly waitOnce?: boolean | undefined;
   /** Rejects if the cache is unavailable, instead of falling back to the loader. Default: false. */
   readonly strict?: boolean | undefined;
   /**
@@ -92,6 +97,7 @@ export const loadNames: Names<LoadOptions<unknown>> = {
   hardTimeout: true,
   ttlJitterPct: true,
   writeConcern: true,
+  waitOnce: true,
   strict: true,
   signal: true,
 };
@@ -108,6 +114,7 @@ export type LoadSettings<Value> = {
   readonly hardMs: number;
   readonly ttlJitterPct: number | undefined;
   readonly writeConcern: number;
+  readonly waitOnce: boolean;
   readonly strict: boolean;
 };
 
@@ -133,6 +140,7 @@ function settingsOf<Value>(options: LoadOptions<Value>): LoadSettings<Value> {
     hardMs: durationOf("hardTimeout", hardTimeout ?? loadLeaseMs, 1, most),
     ttlJitterPct,
     writeConcern: concernOf(options.writeConcern),
+    waitOnce: options.waitOnce ?? false,
     strict: options.strict ?? false,
   };
 }

@@ -7,6 +7,7 @@ import { noPostgres, postgresPrograms } from "../../origin/own-postgres.js";
 import { compareOrms } from "./orms.js";
 import { databaseShare, delayP99, judge, p50Ratio } from "./readers.js";
 import { Shop } from "./shop.js";
+import { tenantFigures, tenantTables } from "./tenants.js";
 
 const noPostgresCode = 3;
 const shareMax = 0.02;
@@ -33,11 +34,13 @@ async function main(): Promise<void> {
     process.exit(noPostgresCode);
   }
   const leaseMs = values.lease === undefined ? undefined : Number(values.lease);
-  await using shop = await Shop.start(Number(values["base-port"]), leaseMs);
+  await using shop = await Shop.start(Number(values["base-port"]), leaseMs, tenantTables);
   const { reads, wrong } = await judge(shop, Number(values.reads));
   const delayMsP99 = await delayP99(shop, Number(values.samples));
+  await shop.restartApplication();
   const share = await databaseShare(shop, Number(values.seconds));
   const ratio = await p50Ratio(shop, ratioTurns);
+  const tenants = await tenantFigures(shop, Number(values.seconds));
   const { client, addresses } = shop.cluster;
   const orms = await compareOrms(shop.postgres, client, addresses);
   const isMet =
@@ -45,8 +48,12 @@ async function main(): Promise<void> {
     delayMsP99 <= delayMsMax &&
     share <= shareMax &&
     ratio <= ratioMax &&
+    tenants.hitRatioAt20 >= 0.75 &&
+    tenants.p50RatioAt20 <= 0.6 &&
+    tenants.p50RatioAt200 <= 1.2 &&
+    tenants.unreadTableCpuPct <= 5 &&
     Object.values(orms).every(Boolean);
-  const result = { wrong, reads, databaseShare: share, p50Ratio: ratio, delayMsP99, orms };
+  const result = { wrong, reads, databaseShare: share, p50Ratio: ratio, delayMsP99, orms, tenants };
   const verdict = isMet ? "all targets are met\n" : "a target was missed\n";
   process.stdout.write(values.json ? `${JSON.stringify(result)}\n` : verdict);
   process.exitCode = isMet ? 0 : 1;

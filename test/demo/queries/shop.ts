@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { Kysely, PostgresDialect } from "kysely";
 import pg from "pg";
-import { holdfastCache } from "../../../src/adapters/kysely.js";
+import { holdfastCache, type QueryCacheOptions } from "../../../src/adapters/kysely.js";
 import { type CacheClient, connect, json } from "../../../src/sdk/index.js";
 import { databaseIdQuery, positionKey, queriesName } from "../../../src/sdk/query-board.js";
 import { OwnPostgres, postgresPrograms } from "../../origin/own-postgres.js";
@@ -45,7 +45,7 @@ const setup = `
 export class Shop implements AsyncDisposable {
   readonly postgres: OwnPostgres;
   readonly cluster: BenchCluster;
-  readonly db: Kysely<ShopTables>;
+  db: Kysely<ShopTables>;
   /** The same without a cache. */
   readonly direct: Kysely<ShopTables>;
   /** How many queries the cached one has sent to the database. */
@@ -66,17 +66,34 @@ export class Shop implements AsyncDisposable {
     this.#client = parts.client;
     this.#worker = parts.worker;
     this.#id = parts.id;
-    const dialect = (max: number, onQuery?: () => void) =>
-      new PostgresDialect({ pool: counted(this.postgres.url, max, onQuery) });
-    const count = () => void this.asked++;
-    this.db = new Kysely({ dialect: holdfastCache(this.#client, dialect(10, count)) });
-    this.direct = new Kysely({ dialect: dialect(4) });
+    this.db = this.open({});
+    this.direct = this.open(undefined);
   }
 
-  static async start(basePort: number, leaseMs: number | undefined): Promise<Shop> {
-    say("starting PostgreSQL with ten tables, 3 nodes and a worker");
+  /** A database object with its own pool. @param options undefined = without the cache */
+  open<Tables>(options: QueryCacheOptions | undefined): Kysely<Tables> {
+    const count = options && (() => void this.asked++);
+    const dialect = new PostgresDialect({ pool: counted(this.postgres.url, 10, count) });
+    return new Kysely({
+      dialect: options ? holdfastCache(this.#client, dialect, options) : dialect,
+    });
+  }
+
+  /** Replaces `db`, which may still bypass statements that rarely hit in the last workload. */
+  async restartApplication(): Promise<void> {
+    await this.db.destroy();
+    this.db = this.open({});
+  }
+
+  /** @param moreTables SQL that creates the tables of other workloads */
+  static async start(
+    basePort: number,
+    leaseMs: number | undefined,
+    moreTables: string,
+  ): Promise<Shop> {
+    say("starting PostgreSQL, 3 nodes and a worker");
     const postgres = await OwnPostgres.start();
-    await postgres.sql(setup);
+    await postgres.sql(`${moreTables}; ${setup}`);
     const cluster = await BenchCluster.start({ nodes: 3, basePort, leaseMs });
     const endpoints = [...cluster.addresses];
     const near = { maxBytes: "64mb", namespaces: [queriesName] };

@@ -1,0 +1,83 @@
+// Remembers the analysis of each statement until the schema or the session changes, and limits how
+// often the database is asked for a new one.
+
+import type { QueryBoard } from "../../sdk/query-board.js";
+import type { Ask, SessionFacts } from "./database-session.js";
+import { type Analysis, analyze, type InTransaction } from "./statement-analysis.js";
+import { TextMap } from "./text-map.js";
+
+type Entry = {
+  schemaVersion?: string;
+  session?: string;
+  retryAt?: number | undefined;
+  result?: Analysis | string | Promise<Analysis | string>;
+};
+
+/** A token bucket: an application that inlines its values may never repeat a statement. */
+const burst = 200;
+const perSecond = 5;
+const retryMs = 5000;
+
+export class AnalysisCache {
+  readonly #ask: Ask;
+  readonly #inTransaction: InTransaction;
+  readonly #entries = new TextMap<Entry>(() => ({}));
+  #tokens = burst;
+  #refilledAt = 0;
+
+  constructor(ask: Ask, inTransaction: InTransaction) {
+    this.#ask = ask;
+    this.#inTransaction = inTransaction;
+  }
+
+  /** The analysis, or why there is none. A promise only if the database has to be asked. */
+  get(sql: string, facts: SessionFacts, board: QueryBoard): NonNullable<Entry["result"]> {
+    const entry = this.#entries.get(sql);
+    const isCurrent = entry.schemaVersion === board.schemaVersion && entry.session === facts.text;
+    const isDue = entry.retryAt !== undefined && performance.now() >= entry.retryAt;
+    if (entry.result !== undefined && isCurrent && !isDue) return entry.result;
+    // Half of the budget is reserved for statements that have been seen before.
+    if (!this.#takeToken(entry.result === undefined ? burst / 2 : 0)) {
+      const reason = "too many distinct statements are new; pass values as parameters";
+      entry.result ??= reason;
+      return reason;
+    }
+    const pending: Promise<Analysis | string> = this.#analyze(sql, board).then((result) => {
+      if (entry.result !== pending) return result;
+      if (typeof result === "string") entry.retryAt = performance.now() + retryMs;
+      entry.result = result;
+      return result;
+    });
+    entry.schemaVersion = board.schemaVersion;
+    entry.session = facts.text;
+    entry.retryAt = undefined;
+    entry.result = pending;
+    return pending;
+  }
+
+  async #analyze(sql: string, board: QueryBoard): Promise<Analysis | string> {
+    try {
+      if (await this.#isTransactionOpen()) return "a connection of the pool is in a transaction";
+      return await this.#inTransaction((ask) => analyze(sql, board, ask));
+    } catch (error) {
+      // Drizzle wraps the driver's error in one that quotes the whole query.
+      return `its analysis failed: ${(error as Error).cause ?? error}`;
+    }
+  }
+
+  /** Test harnesses may wrap a pool in one transaction, which the analysis must not end. */
+  async #isTransactionOpen(): Promise<boolean> {
+    await this.#ask("SELECT set_config('holdfast.probe', 'open', true)");
+    const [row] = await this.#ask("SELECT current_setting('holdfast.probe', true) AS state");
+    return row?.["state"] === "open";
+  }
+
+  #takeToken(reserved: number): boolean {
+    const now = performance.now();
+    this.#tokens = Math.min(burst, this.#tokens + ((now - this.#refilledAt) * perSecond) / 1000);
+    this.#refilledAt = now;
+    if (this.#tokens < reserved + 1) return false;
+    this.#tokens--;
+    return true;
+  }
+}

@@ -1,0 +1,190 @@
+// Intercepts the statements and transactions of a Drizzle session, after Drizzle has built their
+// SQL and before it maps their rows.
+
+import type { CacheSource } from "../item-source.js";
+import type { Ask } from "./database-session.js";
+import type { Invalidation } from "./drizzle-option.js";
+import { QueryCache, withOptions, writesOf } from "./query-cache.js";
+import type { QueryCacheOptions, TableUse, Write } from "./query-types.js";
+import { classify } from "./sql-words.js";
+
+type Run = () => Promise<unknown>;
+type Fields = Readonly<Record<string | symbol, unknown>>;
+type Text = { readonly sql: string; readonly params: readonly unknown[] };
+type Prepared = {
+  execute(): Promise<unknown>;
+  /** Drizzle 0.44 and 0.45. */
+  cache?: unknown;
+  queryWithCache?(text: string, params: readonly unknown[], run: Run): Promise<unknown>;
+  /** Drizzle 1.0. */
+  executor?(params?: readonly unknown[]): Promise<unknown>;
+};
+type Work = (tx: Transaction) => Promise<unknown>;
+type Transact = (work: Work, ...more: unknown[]) => Promise<unknown>;
+type Transaction = { readonly session: Session; transaction: Transact };
+export type Session = {
+  prepareQuery(query: Text, ...more: unknown[]): Prepared;
+  transaction: Transact;
+};
+/** What `$withCache` was called with. */
+type OwnConfig = {
+  readonly enable?: boolean;
+  readonly tag?: string;
+  readonly config?: { ex?: number; px?: number };
+};
+
+export class CachedSession {
+  readonly #cache: QueryCache;
+  readonly #session: Session;
+  /** Why no query of this session is cached. */
+  #pinned: string | undefined;
+
+  constructor(cache: CacheSource, session: Session, options: QueryCacheOptions) {
+    const prepare = session.prepareQuery.bind(session);
+    const transact = session.transaction.bind(session);
+    this.#session = session;
+    this.#cache = new QueryCache(cache, options, {
+      // Drivers return different objects for the same query.
+      kind: `drizzle ${Reflect.get(session.constructor, Symbol.for("drizzle:entityKind"))}`,
+      ask: askOn(session),
+      inTransaction: (work) => transact((tx) => work(this.#askIn(tx))) as ReturnType<typeof work>,
+    });
+    session.prepareQuery = (query, ...more) =>
+      this.#intercept(prepare(query, ...more), query, more);
+    session.transaction = (work, ...more) => {
+      const writes: Write[] = [];
+      return this.#cache.write(writes, () => transact(this.#watched(work, writes), ...more));
+    };
+  }
+
+  /** The session may be a single connection, with settings, locks or a transaction of its own. */
+  pin(): string {
+    this.#pinned = "its connection may be pinned: give Drizzle a pool";
+    return this.#pinned;
+  }
+
+  invalidate({ tables = [], tags = [] }: Invalidation): Promise<void> {
+    return this.#cache.invalidate([tables].flat().map(tableOf), [tags].flat());
+  }
+
+  #askIn({ session }: Transaction): Ask {
+    if (session === this.#session) throw new Error(this.pin());
+    return askOn(session);
+  }
+
+  #intercept(prepared: Prepared, { sql }: Text, more: readonly unknown[]): Prepared {
+    const { executor, queryWithCache } = prepared;
+    if (executor !== undefined) {
+      const [mode, , mapper] = more;
+      const form = mode === "raw" ? mode : `${mode} ${mapper !== undefined}`;
+      prepared.executor = (params) =>
+        this.#run({ sql, params: params ?? [] }, form, () => executor.call(prepared, params));
+    } else if (queryWithCache !== undefined) {
+      const [fields, , , mapper, , own] = more;
+      const form = fields === undefined && mapper === undefined ? "raw" : "arrays";
+      // Drizzle would ask its own cache.
+      prepared.cache = undefined;
+      prepared.queryWithCache = (text, params, run) => {
+        const load = () => queryWithCache.call(prepared, text, params, run);
+        return withOwn(own as OwnConfig, () => this.#run({ sql: text, params }, form, load));
+      };
+    } else this.#cache.warn("this version of Drizzle is not supported; use 0.44 to 1.0");
+    return prepared;
+  }
+
+  /** @param form distinguishes the results that the driver can return for the same SQL */
+  #run(query: Text, form: string, load: Run): Promise<unknown> {
+    this.#cache.notice(query.sql, false);
+    this.#cache.noticePooled(query.sql);
+    const run = classify(query.sql).isQuestion ? () => this.#read(query, form, load) : load;
+    const writes = writesOf(query.sql);
+    if (writes.length === 0) return run();
+    if (this.#pinned === undefined) return this.#cache.write(writes, run);
+    // The connection may be in a transaction, so there is nothing to wait for yet.
+    return run().finally(() => this.#cache.mayHaveCommitted(writes));
+  }
+
+  async #read({ sql, params }: Text, form: string, load: Run): Promise<unknown> {
+    const query = { name: sql, parts: [sql, params, form], bypass: this.#pinned, values: params };
+    let loaded: unknown;
+    const stored = await this.#cache.read(query, async () => {
+      loaded = await load();
+      return storedFormOf(loaded, form === "raw");
+    });
+    return loaded ?? resultOf(stored);
+  }
+
+  /** Everything in a transaction goes to the database. Its writes count once it has ended. */
+  #watched(work: Work, writes: Write[], outer?: Session): Work {
+    return (tx) => {
+      const { session } = tx;
+      // postgres.js gives each nested transaction a new session.
+      const nest = tx.transaction.bind(tx);
+      tx.transaction = (inner, ...more) => nest(this.#watched(inner, writes, session), ...more);
+      if (session === this.#session) {
+        // Drizzle has taken the client for a single connection.
+        this.pin();
+        writes.push({ tables: undefined, calls: [] });
+      } else if (session !== outer) {
+        const prepare = session.prepareQuery.bind(session);
+        session.prepareQuery = (query, ...more) => {
+          writes.push(...writesOf(query.sql));
+          this.#cache.notice(query.sql, true);
+          return prepare(query, ...more);
+        };
+      }
+      return work(tx);
+    };
+  }
+}
+
+function askOn(session: Session): Ask {
+  const prepare = session.prepareQuery.bind(session);
+  // Drizzle 1.0 has this method, and other parameters.
+  const asRaw = "arrays" in session ? ["raw", false] : [undefined, undefined, false];
+  return async (sql, params = []) => {
+    const result = (await prepare({ sql, params }, ...asRaw).execute()) as Fields;
+    return (result["rows"] ?? result) as Fields[];
+  };
+}
+
+function tableOf(table: string | object): TableUse {
+  if (typeof table === "string") return { table };
+  const field = (name: string) => Reflect.get(table, Symbol.for(`drizzle:${name}`));
+  return { schema: field("Schema"), table: field("OriginalName") ?? field("Name") };
+}
+
+/** The result of `pg` is an object. That of postgres.js is an array with hidden properties. */
+type StoredResult = { readonly result: object; readonly hidden?: Fields };
+
+/** Leaves out the functions and connections that drivers attach. */
+function storedFormOf(result: unknown, hasMetadata: boolean): StoredResult {
+  const { command, count, columns, rowCount, oid, rows, fields } = result as Fields;
+  const described = (list: unknown) =>
+    hasMetadata ? (list as Fields[] | null)?.map(withoutFunctions) : undefined;
+  if (!Array.isArray(result)) {
+    return { result: { command, rowCount, oid, rows, fields: described(fields) } };
+  }
+  const hidden = hasMetadata ? { command, count, columns: described(columns) } : {};
+  return { result: Array.from(result), hidden };
+}
+
+function withoutFunctions(column: Fields): Fields {
+  return Object.fromEntries(Object.entries(column).filter(([, one]) => typeof one !== "function"));
+}
+
+function resultOf({ result, hidden = {} }: StoredResult): unknown {
+  for (const [name, value] of Object.entries(hidden)) {
+    Object.defineProperty(result, name, { value, writable: true });
+  }
+  return result;
+}
+
+/** Drizzle's own `$withCache` counts, too. */
+function withOwn<Result>(own: OwnConfig | undefined, run: () => Result): Result {
+  if (own === undefined) return run();
+  const { ex, px = ex === undefined ? undefined : ex * 1000 } = own.config ?? {};
+  const ttl = px === undefined ? {} : { ttl: px };
+  const tags = own.tag === undefined ? {} : { tags: [own.tag] };
+  return withOptions(own.enable === false ? { fresh: true } : { ...ttl, ...tags }, run);
+}

@@ -1,0 +1,195 @@
+// Finds, in the output of EXPLAIN, the values to which each table scan is restricted. A change to a
+// row outside these values cannot affect the result. PostgreSQL prints conditions in a canonical,
+// fully parenthesized form; one that is not recognized restricts nothing.
+
+import type { KeyKind } from "../../sdk/query-board.js";
+
+/** A node of `EXPLAIN (VERBOSE, FORMAT JSON)`. */
+export type PlanNode = {
+  readonly "Node Type": string;
+  readonly "Parent Relationship"?: string;
+  readonly "Relation Name"?: string;
+  readonly Schema?: string;
+  readonly Alias?: string;
+  readonly Filter?: string;
+  readonly "Join Type"?: string;
+  readonly "Join Filter"?: string;
+  readonly "Hash Cond"?: string;
+  readonly "Merge Cond"?: string;
+  readonly Plans?: readonly PlanNode[];
+};
+
+/** A constant, or the index of a parameter that holds a value or an array of values. */
+export type Operand = string | { readonly index: number; readonly isArray: boolean };
+/** By column, the only values that matter. */
+export type Filters = Map<string, readonly Operand[]>;
+
+export type PlanTypes = {
+  readonly parameters: readonly string[];
+  readonly kindOf: (scan: PlanNode, column: string) => KeyKind | undefined;
+};
+
+/** Added to parameter numbers, because EXPLAIN prints its internal parameters as $0, $1, … too. */
+export const parameterOffset = 1000;
+
+type Column = { readonly scan: PlanNode; readonly name: string; readonly kind: KeyKind };
+type Restriction = { readonly column: Column; readonly operands: readonly Operand[] };
+
+const kindsByType: Readonly<Record<string, KeyKind>> = {
+  ...{ smallint: "number", integer: "number", bigint: "number", uuid: "uuid" },
+  ...{ text: "text", "character varying": "text" },
+};
+/** By join type, the inputs whose rows have no effect unless they satisfy the join condition. */
+const filteredInputs: Readonly<Record<string, readonly string[]>> = {
+  ...{ Inner: ["Outer", "Inner"], Semi: ["Outer", "Inner"], "Right Semi": ["Outer", "Inner"] },
+  ...{ Left: ["Inner"], Anti: ["Inner"], Right: ["Outer"], "Right Anti": ["Outer"] },
+};
+/** Nodes that a condition can be moved below, unlike limits, aggregates and windows. */
+const rowWise = /^(?:Nested Loop|Hash Join|Merge Join|Hash|Sort|Materialize|Memoize)$/;
+/** EXPLAIN names the columns of these nodes after their first input only. */
+const merging = /Append|Union|SetOp/;
+
+const identifier = String.raw`"(?:[^"]|"")+"|[a-z_][a-z\d_]*`;
+const columnPattern = new RegExp(String.raw`^(${identifier})\.(${identifier})$`);
+
+export function nodesOf(node: PlanNode): PlanNode[] {
+  return [node, ...(node.Plans ?? []).flatMap(nodesOf)];
+}
+
+export class PlanFilters {
+  readonly #types: PlanTypes;
+  /** By alias, which EXPLAIN makes unique. */
+  readonly #scans = new Map<string, PlanNode>();
+  readonly #merged: ReadonlySet<PlanNode>;
+  readonly #filters = new Map<PlanNode, Filters>();
+
+  constructor(root: PlanNode, types: PlanTypes) {
+    const nodes = nodesOf(root);
+    this.#types = types;
+    this.#merged = new Set(nodes.filter((one) => merging.test(one["Node Type"])).flatMap(nodesOf));
+    for (const node of nodes) if (node["Relation Name"]) this.#scans.set(`${node.Alias}`, node);
+    // Each pass may carry a restriction across one more join.
+    while (nodes.filter((node) => this.#apply(node)).length > 0);
+  }
+
+  of(scan: PlanNode): Filters | undefined {
+    return this.#filters.get(scan);
+  }
+
+  /** Returns whether the node's conditions restrict a further column. */
+  #apply(node: PlanNode): boolean {
+    const isScan = node["Relation Name"] !== undefined;
+    const targets = isScan ? [node] : below(node, filteredInputs[`${node["Join Type"]}`] ?? []);
+    const conditions = isScan
+      ? [node.Filter]
+      : [node["Join Filter"], node["Hash Cond"], node["Merge Cond"]];
+    let isNew = false;
+    for (const { column, operands } of conditions.flatMap((one) => this.#restrictions(one ?? ""))) {
+      const filters: Filters = this.#filters.get(column.scan) ?? new Map();
+      if (!targets.includes(column.scan) || filters.has(column.name)) continue;
+      this.#filters.set(column.scan, filters.set(column.name, operands));
+      isNew = true;
+    }
+    return isNew;
+  }
+
+  /** What holds whenever the condition is true. */
+  #restrictions(condition: string): Restriction[] {
+    const inner = /^\((.*)\)$/s.exec(condition)?.[1] ?? "";
+    const [all, any] = [split(inner, " AND "), split(inner, " OR ")];
+    if (all.length > 1) return all.flatMap((one) => this.#restrictions(one));
+    if (any.length > 1) return any.map((one) => this.#restrictions(one)).reduce(either);
+    const [left = "", right = "", ...others] = split(inner, " = ");
+    return others.length > 0 ? [] : [...this.#equal(left, right), ...this.#equal(right, left)];
+  }
+
+  #equal(left: string, right: string): Restriction[] {
+    const column = this.#column(left);
+    if (column === undefined) return [];
+    const list = /^ANY \((.*)\)$/s.exec(right)?.[1];
+    const operands = list ? this.#list(list, column.kind) : this.#value(right, column.kind);
+    return operands === undefined ? [] : [{ column, operands }];
+  }
+
+  #column(text: string): Column | undefined {
+    const bare = withoutTextCast(text);
+    const [, alias = "", name = ""] = columnPattern.exec(bare)?.map(unquoted) ?? [];
+    const scan = this.#scans.get(alias);
+    const kind = scan && this.#types.kindOf(scan, name);
+    return scan && kind && (bare === text || kind === "text") ? { scan, name, kind } : undefined;
+  }
+
+  #value(text: string, kind: KeyKind): readonly Operand[] | undefined {
+    const source = this.#column(text);
+    if (source !== undefined) {
+      const isExact = source.kind === kind && !this.#merged.has(source.scan);
+      return isExact ? this.of(source.scan)?.get(source.name) : undefined;
+    }
+    if (/^\d+$/.test(text)) return kind === "number" ? [text] : undefined;
+    const [, literal, type = ""] = /^'((?:[^'\\]|'')*)'::([a-z ]+)$/.exec(text) ?? [];
+    if (literal === undefined) return this.#parameter(withoutTextCast(text), kind, false);
+    return kindsByType[type] === kind ? [literal.replaceAll("''", "'")] : undefined;
+  }
+
+  #list(text: string, kind: KeyKind): readonly Operand[] | undefined {
+    const [, literal, type = ""] = /^'\{([\w,-]+)\}'::([a-z ]+)\[\]$/.exec(text) ?? [];
+    if (literal !== undefined) return kindsByType[type] === kind ? literal.split(",") : undefined;
+    const bare = withoutTextCast(text);
+    const elements = /^ARRAY\[(.*)\]$/s.exec(bare)?.[1];
+    if (elements === undefined) return this.#parameter(bare, kind, true);
+    const values = split(elements, ", ").map((element) => this.#value(element, kind));
+    return values.length > 0 && values.every((one) => one !== undefined)
+      ? values.flat()
+      : undefined;
+  }
+
+  #parameter(text: string, kind: KeyKind, isArray: boolean): readonly Operand[] | undefined {
+    const index = Number(/^\$(\d+)$/.exec(text)?.[1]) - parameterOffset - 1;
+    const type = this.#types.parameters[index] ?? "";
+    const element = isArray ? type.replace(/\[\]$/, "") : type;
+    return kindsByType[element] === kind ? [{ index, isArray }] : undefined;
+  }
+}
+
+/** The nodes in these inputs to which a condition of `node` could be moved. */
+function below(node: PlanNode, inputs: readonly string[]): PlanNode[] {
+  return (node.Plans ?? [])
+    .filter((child) => inputs.includes(`${child["Parent Relationship"]}`))
+    .flatMap((child) =>
+      rowWise.test(child["Node Type"]) ? below(child, ["Outer", "Inner"]) : child,
+    );
+}
+
+/** A disjunction restricts the columns that both of its sides do. */
+function either(left: Restriction[], right: Restriction[]): Restriction[] {
+  return left.flatMap(({ column, operands }) => {
+    const { scan, name } = column;
+    const other = right.find((one) => one.column.scan === scan && one.column.name === name);
+    return other === undefined ? [] : { column, operands: [...operands, ...other.operands] };
+  });
+}
+
+/** Splits outside of quotes and brackets. Returns nothing if the brackets do not match. */
+function split(text: string, separator: string): string[] {
+  const tokens = new RegExp(String.raw`'[^']*'|"[^"]*"|[()[\]]|${separator}`, "g");
+  const parts: string[] = [];
+  let [depth, start] = [0, 0];
+  for (const { 0: token, index } of text.matchAll(tokens)) {
+    if (token === "(" || token === "[") depth++;
+    else if (token === ")" || token === "]") depth--;
+    if (depth < 0) return [];
+    if (token !== separator || depth > 0) continue;
+    parts.push(text.slice(start, index));
+    start = index + token.length;
+  }
+  return [...parts, text.slice(start)];
+}
+
+/** PostgreSQL compares varchar as text. */
+function withoutTextCast(text: string): string {
+  return /^\((.*)\)::text(?:\[\])?$/s.exec(text)?.[1] ?? text;
+}
+
+function unquoted(name: string): string {
+  return name.startsWith('"') ? name.slice(1, -1).replaceAll('""', '"') : name;
+}

@@ -1,0 +1,55 @@
+// Collects the writes of Prisma's interactive transactions, and makes their commits wait for the
+// invalidation. Extensions are not notified of commits, so this wraps a method of the engine.
+
+import type { QueryCache } from "./query-cache.js";
+import type { Write } from "./query-types.js";
+
+type Identified = { readonly id?: unknown } | undefined;
+export type Engine = {
+  transaction(action: string, headers: unknown, target: Identified): Promise<Identified>;
+};
+
+/** Nested transactions have the id of the outermost one. */
+type Open = { depth: number; cache?: QueryCache; readonly writes: Write[] };
+
+const byEngine = new WeakMap<Engine, PrismaTransactions>();
+
+export class PrismaTransactions {
+  readonly #open = new Map<unknown, Open>();
+
+  private constructor(engine: Engine) {
+    const transaction = engine.transaction.bind(engine);
+    engine.transaction = (action, headers, target) => {
+      const run = () => transaction(action, headers, target);
+      return action === "start" ? this.#start(run) : this.#end(action, target?.id, run);
+    };
+  }
+
+  static of(engine: Engine): PrismaTransactions {
+    const transactions = byEngine.get(engine) ?? new PrismaTransactions(engine);
+    byEngine.set(engine, transactions);
+    return transactions;
+  }
+
+  wrote(id: unknown, cache: QueryCache, writes: readonly Write[]): void {
+    const open = this.#open.get(id);
+    if (open === undefined) return;
+    open.cache = cache;
+    open.writes.push(...writes);
+  }
+
+  async #start(run: () => Promise<Identified>): Promise<Identified> {
+    const started = await run();
+    const open = this.#open.get(started?.id) ?? { depth: 0, writes: [] };
+    this.#open.set(started?.id, open);
+    open.depth++;
+    return started;
+  }
+
+  #end(action: string, id: unknown, run: () => Promise<Identified>): Promise<Identified> {
+    const open = this.#open.get(id);
+    if (open === undefined || --open.depth > 0) return run();
+    this.#open.delete(id);
+    return action === "commit" && open.cache ? open.cache.write(open.writes, run) : run();
+  }
+}

@@ -1,0 +1,113 @@
+// Chooses the invalidation tags of a result: those of the rows that it selects, where the worker
+// tracks the column, and otherwise that of the table.
+
+import {
+  columnTag,
+  type FollowedTable,
+  type KeyColumn,
+  type KeyKind,
+  rowTag,
+  tableTag,
+  valueTag,
+  wholeTag,
+} from "../../sdk/query-board.js";
+import type { TableUse } from "./query-types.js";
+
+export type UsedTable = Pick<TableUse, "only"> & {
+  readonly name: string;
+  readonly table: FollowedTable;
+};
+
+/** The rows of a table that a result depends on. */
+export type Dependency = {
+  readonly table: string;
+  readonly tags: readonly string[];
+  /** For reports. */
+  readonly description: string;
+};
+
+/** Tags of an item, and their bytes, as nodes allow them. */
+export const tagsMax = 16;
+const tagBytesMax = 256;
+
+/** Falls back to whole tables until the tags fit into `budget`, if that is possible. */
+export function dependenciesOf(
+  database: string,
+  used: readonly UsedTable[],
+  budget: number,
+): Dependency[] {
+  let narrow: Dependency[] = [];
+  const whole = new Set<string>();
+  for (const one of used) {
+    const dependency = byPrimaryKey(database, one) ?? byColumn(database, one);
+    if (dependency === undefined) whole.add(one.name);
+    else narrow.push(dependency);
+  }
+  narrow.sort((one, other) => other.tags.length - one.tags.length);
+  for (;;) {
+    narrow = narrow.filter(({ table }) => !whole.has(table));
+    const count = whole.size + new Set(narrow.flatMap(({ tags }) => tags)).size;
+    if (count <= budget || narrow[0] === undefined) break;
+    whole.add(narrow[0].table);
+  }
+  const anyRow = (table: string): Dependency => {
+    return { table, tags: [tableTag(database, table)], description: `${table}: any row` };
+  };
+  return [...narrow, ...[...whole].map(anyRow)];
+}
+
+function byPrimaryKey(database: string, { name, table, only }: UsedTable): Dependency | undefined {
+  const tags = combinationsOf(table.key, only)?.map((key) => rowTag(database, name, key));
+  return tags && ifShort(name, [...tags, wholeTag(database, name)], table.key);
+}
+
+function byColumn(database: string, { name, table, only }: UsedTable): Dependency | undefined {
+  for (const column of table.columns) {
+    const values = combinationsOf([column], only)?.flat();
+    if (values === undefined) continue;
+    const all = columnTag(database, name, column[0]);
+    const tags = values.map((value) => valueTag(all, value));
+    return ifShort(name, [...tags, all, wholeTag(database, name)], [column]);
+  }
+  return undefined;
+}
+
+function ifShort(
+  table: string,
+  tags: readonly string[],
+  columns: readonly KeyColumn[],
+): Dependency | undefined {
+  if (tags.some((tag) => Buffer.byteLength(tag) > tagBytesMax)) return undefined;
+  const names = columns.map(([name]) => name).join(", ");
+  return { table, tags, description: `${table}: rows with the same ${names}` };
+}
+
+/** The values that the selected rows can have in these columns; undefined = any, or too many. */
+function combinationsOf(
+  columns: readonly KeyColumn[],
+  only: TableUse["only"],
+): string[][] | undefined {
+  if (columns.length === 0) return undefined;
+  let rows: string[][] = [[]];
+  for (const [column, kind] of columns) {
+    const values = only?.get(column);
+    if (values === undefined || rows.length * values.length >= tagsMax) return undefined;
+    const texts = values.map((value) => textOf(value, kind));
+    if (!texts.every((text) => text !== undefined)) return undefined;
+    rows = rows.flatMap((row) => texts.map((text) => [...row, text]));
+  }
+  return rows;
+}
+
+/** The value as PostgreSQL writes it in the WAL; undefined = that is not certain. */
+function textOf(value: unknown, kind: KeyKind): string | undefined {
+  if (typeof value === "bigint" || Number.isSafeInteger(value)) {
+    return kind === "number" ? `${value}` : undefined;
+  }
+  if (typeof value !== "string") return undefined;
+  if (kind === "number") return /^-?[1-9]\d{0,18}$|^0$/.test(value) ? value : undefined;
+  // Drivers replace an unpaired surrogate.
+  if (kind === "text") return /\p{Surrogate}/u.test(value) ? undefined : value;
+  const isUuid = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i.test(value);
+  return isUuid ? value.toLowerCase() : undefined;
+}

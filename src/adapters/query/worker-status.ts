@@ -1,0 +1,128 @@
+// Reads what the CDC worker publishes for a database: its heartbeat, the board of tracked tables,
+// and the WAL position up to which it has invalidated.
+
+import { CacheError, json } from "../../sdk/index.js";
+import {
+  boardKey,
+  type Heartbeat,
+  heartbeatKey,
+  heartbeatMs,
+  positionKey,
+  type QueryBoard,
+  queriesName,
+} from "../../sdk/query-board.js";
+import { accessWarner } from "../access-errors.js";
+import { type CacheSource, ItemSource } from "../item-source.js";
+
+/** The worker creates the namespace. */
+export const queriesSource = { namespace: queriesName, isCreatedElsewhere: true };
+
+/** A near cache or a partitioned replica could return an outdated status. */
+const fromPrimary = { readMode: "linearizable", timeoutMs: 1000 } as const;
+const hintTtlMs = 30_000;
+const hintRenewalMs = 5000;
+
+export class WorkerStatus {
+  /** Without access, it would seem that no worker runs. */
+  readonly warnIfDenied = accessWarner(queriesName);
+  /** The latest board. Unless {@link isCurrent}, its results may be stale. */
+  board: QueryBoard | undefined;
+  maxStalenessMs = 1000;
+  readonly #source: ItemSource<unknown>;
+  #database = "";
+  #currentUntil = 0;
+  #lastRead = { startedAt: 0, endedAt: Number.NEGATIVE_INFINITY, heartbeat: "present" as Presence };
+  #reading: Promise<void> | undefined;
+  #position: Promise<string | undefined> | undefined;
+  /** When each hint is due for renewal. */
+  readonly #hints = new Map<string, number>();
+
+  constructor(cache: CacheSource) {
+    this.#source = new ItemSource(cache, { ...queriesSource, codec: json<unknown>() });
+  }
+
+  /** Whether the worker's heartbeat is recent, so that cached results may be served. */
+  get isCurrent(): boolean {
+    return performance.now() < this.#currentUntil;
+  }
+
+  /** Reads the status if that is due. Returns a promise only if it is worth waiting for. */
+  refresh(database: string): Promise<void> | undefined {
+    const isOther = this.#database !== database;
+    if (isOther) {
+      this.#database = database;
+      this.board = undefined;
+      this.#currentUntil = 0;
+    }
+    const { endedAt, heartbeat } = this.#lastRead;
+    if (isOther || performance.now() - endedAt > heartbeatMs) this.#reading ??= this.#read();
+    return this.isCurrent || heartbeat === "unknown" ? undefined : this.#reading;
+  }
+
+  /** Whether there was a heartbeat at some time after `since`. Without one, nobody serves hits. */
+  async heartbeatSince(since: number): Promise<Presence> {
+    await this.refresh(this.#database);
+    if (this.isCurrent) return "present";
+    while (this.#lastRead.heartbeat === "absent" && this.#lastRead.startedAt < since) {
+      this.#reading ??= this.#read();
+      await this.#reading;
+    }
+    return this.#lastRead.heartbeat;
+  }
+
+  /** The WAL position (LSN) up to which changes are invalidated; undefined if unknown. */
+  position(): Promise<string | undefined> {
+    this.#position ??= this.#source
+      .items()
+      .then((items) => items.get(positionKey(this.#database), fromPrimary) as Promise<string>)
+      .catch(() => undefined)
+      .finally(() => {
+        this.#position = undefined;
+      });
+    return this.#position;
+  }
+
+  /** Keeps a key alive that shows the worker what applications need. */
+  hint(key: string, now: number): void {
+    if (now < (this.#hints.get(key) ?? 0)) return;
+    this.#hints.set(key, now + hintRenewalMs);
+    this.#source
+      .items()
+      .then((items) => items.set(key, true, { ttl: hintTtlMs }))
+      .catch(() => undefined);
+  }
+
+  async #read(): Promise<void> {
+    const startedAt = performance.now();
+    // After an error, the last heartbeat stays valid until it expires.
+    const heartbeat = await this.#readHeartbeat(this.#database).catch((error): Presence => {
+      this.warnIfDenied(error);
+      const isMissing = error instanceof CacheError && error.code === "UNKNOWN_NAMESPACE";
+      return isMissing ? "absent" : "unknown";
+    });
+    this.#lastRead = { startedAt, endedAt: performance.now(), heartbeat };
+    this.#reading = undefined;
+  }
+
+  async #readHeartbeat(database: string): Promise<Presence> {
+    const items = await this.#source.items();
+    const askedAt = performance.now();
+    const options = { ...fromPrimary, timeoutMs: Math.max(1000, this.maxStalenessMs) };
+    const lookup = await items.lookup(heartbeatKey(database), options);
+    if (lookup.status !== "HIT") return "absent";
+    const { board: id, maxStalenessMs } = lookup.value as Heartbeat;
+    this.maxStalenessMs = maxStalenessMs;
+    let { board } = this;
+    if (id !== null && id !== board?.id) {
+      board = (await items.get(boardKey(database), options)) as QueryBoard | undefined;
+    }
+    if (board?.id === id && database === this.#database) {
+      this.board = board;
+      this.#currentUntil = askedAt + (lookup.ttlMs ?? 0);
+    }
+    return "present";
+  }
+}
+
+/** `unknown` means that the cache cannot be reached. */
+type Presence = "present" | "absent" | "unknown";

@@ -1,0 +1,99 @@
+// Tracks the WAL position up to which near caches, too, have applied the invalidations of cached
+// queries. Writers wait for that position, but later invalidations must not: one frozen client
+// would delay them all. So only one request at a time waits for near caches. Each shard notifies
+// them in order, so its response confirms all earlier invalidations as well.
+
+import { setTimeout as delay } from "node:timers/promises";
+import type { LogPosition } from "../../changes/log-position.js";
+import { failureOf } from "../../sdk/call/call-failure.js";
+
+export type NearConfirmationParts = {
+  /** Invalidates with `wait: "all"`. */
+  readonly invalidate: (tags: readonly string[], timeoutMs: number) => Promise<unknown>;
+  readonly fencedNodes: () => readonly string[];
+  readonly onConfirmed: (position: LogPosition) => void;
+  readonly signal: AbortSignal;
+};
+
+/** No result has this tag. */
+const barrierTag = "barrier";
+/** After this long, the tags are sent again without waiting for near caches. */
+const hedgeMs = 200;
+/** The values of an unresponsive near cache expire within this timeout. */
+const timeoutMs = 3000;
+/** A request may wait for a fenced node until it times out, so that has to be soon. */
+const fencedTimeoutMs = 200;
+const retryMs = 100;
+/** Larger batches need the backpressure of the ordinary path. */
+const tagsMax = 256;
+
+export class NearConfirmation {
+  readonly #parts: NearConfirmationParts;
+  #invalidated: LogPosition = 0n;
+  /** The position at which near caches were last known to be up to date. */
+  #confirmed: LogPosition = 0n;
+  /** Counts invalidations that did not wait for near caches; the first is the previous worker's. */
+  #unconfirmed = 1;
+  #isWaiting = false;
+
+  constructor(parts: NearConfirmationParts) {
+    this.#parts = parts;
+  }
+
+  /**
+   * Resolves once the in-sync replicas have applied the invalidation.
+   * @param sendInSync the ordinary path, which retries and does not wait for near caches
+   */
+  async send(tags: readonly string[], sendInSync: () => Promise<void>): Promise<void> {
+    const isHealthy = this.#unconfirmed === 0 && this.#parts.fencedNodes().length === 0;
+    let isConfirmed = false;
+    if (isHealthy && !this.#isWaiting && tags.length <= tagsMax) {
+      const confirming = this.#confirm(tags).then((result) => {
+        isConfirmed = result;
+      });
+      await Promise.race([confirming, delay(hedgeMs, undefined, { ref: false })]);
+    }
+    if (!isConfirmed) await sendInSync();
+    if (!isConfirmed) this.#unconfirmed++;
+  }
+
+  /** Every {@link send} for changes up to the position has resolved. */
+  invalidated(position: LogPosition): void {
+    this.#invalidated = position;
+    if (this.#unconfirmed === 0) this.#advance(position);
+    else if (!this.#isWaiting && !this.#parts.signal.aborted) void this.#confirm([barrierTag]);
+  }
+
+  async #confirm(tags: readonly string[]): Promise<boolean> {
+    this.#isWaiting = true;
+    const [position, count] = [this.#invalidated, this.#unconfirmed];
+    const isConfirmed = await this.#request(tags);
+    if (isConfirmed) {
+      this.#unconfirmed -= count;
+      this.#advance(position);
+    } else await delay(retryMs, undefined, { ref: false });
+    this.#isWaiting = false;
+    this.invalidated(this.#invalidated);
+    return isConfirmed;
+  }
+
+  async #request(tags: readonly string[]): Promise<boolean> {
+    const fenced = this.#parts.fencedNodes();
+    try {
+      await this.#parts.invalidate(tags, fenced.length === 0 ? timeoutMs : fencedTimeoutMs);
+      return true;
+    } catch (error) {
+      // Clients that reach only fenced nodes cannot read the heartbeat, and bypass the cache.
+      const missing = failureOf(error)?.unreached.map((shard) => shard.missing) ?? [];
+      const areFenced = (names: readonly string[]): boolean =>
+        names.length > 0 && names.every((name) => fenced.includes(name));
+      return missing.length > 0 && missing.every(areFenced);
+    }
+  }
+
+  #advance(position: LogPosition): void {
+    if (position <= this.#confirmed) return;
+    this.#confirmed = position;
+    this.#parts.onConfirmed(position);
+  }
+}

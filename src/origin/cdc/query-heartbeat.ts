@@ -1,0 +1,122 @@
+// Publishes the board and the heartbeat that allows applications to serve cached queries. The
+// worker notes the time and the end of the WAL, waits until it has invalidated that far, and then
+// publishes a heartbeat that expires `max_staleness` after the noted time. A worker that is behind
+// therefore publishes nothing, just like a dead one.
+
+import { setTimeout as delay } from "node:timers/promises";
+import { type LogPosition, logPosition } from "../../changes/log-position.js";
+import { CacheError } from "../../model/cache-error.js";
+import type { NamespaceClient } from "../../sdk/namespace-client.js";
+import {
+  boardKey,
+  flushWalQuery,
+  type Heartbeat,
+  heartbeatKey,
+  heartbeatMs,
+  type QueryBoard,
+  walEndQuery,
+} from "../../sdk/query-board.js";
+import type { Database } from "../database.js";
+
+export type QueryHeartbeatParts = {
+  readonly database: Pick<Database, "rows">;
+  readonly databaseId: string;
+  readonly items: NamespaceClient<unknown>;
+  readonly maxStalenessMs: number;
+  /** undefined while a schema change is being handled. */
+  readonly board: () => QueryBoard | undefined;
+  readonly invalidated: () => LogPosition;
+  readonly createNamespace: () => Promise<unknown>;
+  /** Called after each attempt; with undefined if it succeeded. */
+  readonly onError: (error: unknown) => void;
+  readonly signal: AbortSignal;
+};
+
+/** Adapters of older releases know no heartbeat, and use the board until it expires. */
+export const boardTtlMs = 3000;
+const boardRenewalMs = 1500;
+const pollMs = 10;
+const flushAfterMs = 50;
+/** Overrides the namespace's settings, which are meant for results. */
+const exactTtl = { ttlJitterPct: 0, graceMs: 0 };
+
+export class QueryHeartbeat {
+  readonly #parts: QueryHeartbeatParts;
+  #publishedId: string | undefined;
+  #renewAt = 0;
+
+  constructor(parts: QueryHeartbeatParts) {
+    this.#parts = parts;
+  }
+
+  /** Runs until the signal is aborted. Never rejects. */
+  async run(): Promise<void> {
+    const { signal, board, onError } = this.#parts;
+    while (!signal.aborted) {
+      const isReady = board() !== undefined;
+      const next = delay(isReady ? heartbeatMs : pollMs, undefined, { ref: false });
+      try {
+        if (isReady && (await this.#beat()) === "announced") await this.#beat();
+        onError(undefined);
+      } catch (error) {
+        if (!signal.aborted) onError(error);
+      }
+      await next;
+    }
+  }
+
+  async #beat(): Promise<"announced" | undefined> {
+    const { items, databaseId, maxStalenessMs, signal } = this.#parts;
+    const expiresAt = performance.now() + maxStalenessMs;
+    const board = (await this.#catchUp(expiresAt)) ? this.#parts.board() : undefined;
+    if (board === undefined) return undefined;
+    await this.#publish(board);
+    const ttl = Math.floor(expiresAt - performance.now());
+    if (ttl <= 0) return undefined;
+    const key = heartbeatKey(databaseId);
+    const heartbeat: Heartbeat = { board: board.id, maxStalenessMs };
+    const options = { ttl: `${ttl}ms`, timeoutMs: maxStalenessMs, signal, ...exactTtl };
+    if ((await items.set(key, heartbeat, { ifPresent: true, ...options })).stored) return undefined;
+    // Writers do not wait while there is no heartbeat. So readers may only rely on a WAL position
+    // that was noted after writers could see one again.
+    await items.set(key, { ...heartbeat, board: null }, options);
+    return "announced";
+  }
+
+  /** Whether everything committed before this call was invalidated by the deadline. */
+  async #catchUp(deadline: number): Promise<boolean> {
+    const { database, invalidated, signal } = this.#parts;
+    const [row] = await database.rows<{ at: string }>(walEndQuery);
+    if (row === undefined) return false;
+    const end = logPosition(row.at);
+    let flushAt = performance.now() + flushAfterMs;
+    while (invalidated() < end) {
+      if (performance.now() >= deadline) return false;
+      if (performance.now() >= flushAt) {
+        flushAt = deadline;
+        // Without the privilege for it, the next commit flushes the WAL.
+        await database.rows(flushWalQuery("worker"), [row.at]).catch(() => undefined);
+      }
+      await delay(pollMs, undefined, { signal });
+    }
+    return true;
+  }
+
+  async #publish(board: QueryBoard): Promise<void> {
+    const { items, databaseId, createNamespace, signal } = this.#parts;
+    if (board.id === this.#publishedId && performance.now() < this.#renewAt) return;
+    const key = boardKey(databaseId);
+    const options = { ttl: `${Math.max(boardTtlMs, this.#parts.maxStalenessMs)}ms`, signal };
+    const write = () => items.set(key, board, { ...options, ...exactTtl });
+    this.#publishedId = undefined;
+    try {
+      await write();
+    } catch (error) {
+      if (!(error instanceof CacheError) || error.code !== "UNKNOWN_NAMESPACE") throw error;
+      await createNamespace();
+      await write();
+    }
+    this.#publishedId = board.id;
+    this.#renewAt = performance.now() + boardRenewalMs;
+  }
+}

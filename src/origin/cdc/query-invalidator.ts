@@ -1,0 +1,204 @@
+// The worker's side of query caching: turns changes into invalidations, and publishes how far it
+// has come, as a heartbeat for readers and a WAL position for writers.
+
+import { setTimeout as delay } from "node:timers/promises";
+import type { ChangeFeed } from "../../changes/change-feed.js";
+import { type LogPosition, positionText } from "../../changes/log-position.js";
+import { Targets } from "../../changes/targets.js";
+import type { CacheClient } from "../../sdk/cache-client.js";
+import { json } from "../../sdk/codec.js";
+import type { NamespaceClient } from "../../sdk/namespace-client.js";
+import {
+  databaseIdQuery,
+  positionKey,
+  queriesName,
+  readersKey,
+  tableWideTags,
+  writersKey,
+} from "../../sdk/query-board.js";
+import { type Database, databaseTrouble } from "../database.js";
+import type { OriginSettings } from "../origin-options.js";
+import { NearConfirmation } from "./near-confirmation.js";
+import { QueryBoard, tableOfFeedNamespace } from "./query-board.js";
+import { boardTtlMs, QueryHeartbeat } from "./query-heartbeat.js";
+import { UnreadTables } from "./unread-tables.js";
+
+export type QueryInvalidatorParts = {
+  readonly settings: Pick<OriginSettings, "queries" | "replicas" | "maxStalenessMs">;
+  readonly database: Database;
+  readonly client: CacheClient;
+  readonly invalidate: (targets: Targets, signal: AbortSignal) => Promise<void>;
+  /** Counts tags that were invalidated without `invalidate`. */
+  readonly onInvalidated: (tags: number) => void;
+  /** Reports a problem by its subject; undefined = it is over. */
+  readonly onWaiting: (about: string, reason: string | undefined) => void;
+};
+
+const reviewMs = 1000;
+/**
+ * The least time between two updates of the position. Changes to unread tables advance it too, so
+ * it is short only if a writer probably waits.
+ */
+const positionIntervalMs = { afterInvalidation: 2, withWriters: 10, otherwise: 200 };
+const afterInvalidationMs = 20;
+
+export class QueryInvalidator implements Disposable {
+  readonly board: QueryBoard;
+  readonly #parts: QueryInvalidatorParts;
+  readonly #id: string;
+  readonly #items: NamespaceClient<unknown>;
+  readonly #unread: UnreadTables;
+  readonly #near: NearConfirmation;
+  readonly #end = new AbortController();
+  /** Up to here, the in-sync replicas have applied all invalidations. */
+  #invalidated: LogPosition = 0n;
+  /** Up to here, near caches have applied them too. */
+  #confirmed: LogPosition = 0n;
+  #published: LogPosition = 0n;
+  #publishedAt = 0;
+  #timer: NodeJS.Timeout | undefined;
+  #isStarted = false;
+  #isPublishing = false;
+  #hasNewInvalidations = false;
+  #urgentUntil = 0;
+  #hasWriters = false;
+
+  private constructor(parts: QueryInvalidatorParts, id: string) {
+    const { client, settings } = parts;
+    const { signal } = this.#end;
+    this.#parts = parts;
+    this.#id = id;
+    this.#items = client.namespace(queriesName, { codec: json<unknown>() });
+    // A heartbeat's TTL starts when it arrives, which may take as long again.
+    this.#unread = new UnreadTables(Math.max(boardTtlMs, 2 * settings.maxStalenessMs));
+    this.board = new QueryBoard({ ...parts, databaseId: id, unread: this.#unread });
+    this.#near = new NearConfirmation({
+      invalidate: (tags, timeoutMs) =>
+        this.#items.invalidateTags(tags, { wait: "all", timeoutMs, signal }),
+      fencedNodes: () =>
+        [...client.map.nodes].flatMap(([node, { state }]) => (state === "FENCED" ? node : [])),
+      onConfirmed: (position) => this.#confirm(position),
+      signal,
+    });
+  }
+
+  /** Returns undefined if query caching is not configured. */
+  static async open(parts: QueryInvalidatorParts): Promise<QueryInvalidator | undefined> {
+    if (parts.settings.queries === undefined) return undefined;
+    const [row] = await parts.database.rows<Record<string, string>>(databaseIdQuery);
+    return new QueryInvalidator(parts, Object.values(row ?? {})[0] ?? "");
+  }
+
+  /**
+   * Sends a batch of the feed. Changes to paused tables are dropped only here, once they are
+   * visible, so a result that is loaded after the pause includes them.
+   */
+  async send(batch: Targets, signal: AbortSignal): Promise<void> {
+    const [mapped, tags] = [new Targets(), [] as string[]];
+    for (const [namespace, targets] of batch.entries()) {
+      const table = tableOfFeedNamespace(namespace);
+      if (table === undefined) mapped.addEntry(namespace, targets);
+      else if (this.#unread.changed(table)) {
+        tags.push(...(targets.isWhole ? tableWideTags(this.#id, table) : targets.tags));
+      }
+    }
+    await Promise.all([this.#parts.invalidate(mapped, signal), this.#sendTags(tags, signal)]);
+  }
+
+  /** Call whenever the feed may have advanced. Only the worker that holds the slot has one. */
+  advanced(feed: ChangeFeed): void {
+    if (!this.#isStarted) this.#start();
+    this.#invalidated = feed.invalidated;
+    this.#near.invalidated(feed.invalidated);
+  }
+
+  [Symbol.dispose](): void {
+    this.#end.abort();
+  }
+
+  #start(): void {
+    const { database, client, settings, onWaiting } = this.#parts;
+    this.#isStarted = true;
+    void this.#reviewRegularly();
+    void new QueryHeartbeat({
+      database,
+      databaseId: this.#id,
+      items: this.#items,
+      maxStalenessMs: settings.maxStalenessMs,
+      board: () => this.board.current(),
+      invalidated: () => this.#invalidated,
+      createNamespace: () => client.admin.createNamespace(queriesName, {}),
+      onError: (error) => {
+        const reason = `query caching is unavailable: ${databaseTrouble(error)}`;
+        onWaiting("heartbeat", error === undefined ? undefined : reason);
+      },
+      signal: this.#end.signal,
+    }).run();
+  }
+
+  async #sendTags(tags: readonly string[], signal: AbortSignal): Promise<void> {
+    if (tags.length === 0) return;
+    const targets = new Targets();
+    await this.#near.send(tags, () => {
+      for (const tag of tags) targets.addTag(queriesName, tag);
+      return this.#parts.invalidate(targets, signal);
+    });
+    if (targets.size === 0) this.#parts.onInvalidated(tags.length);
+    this.#hasNewInvalidations = true;
+  }
+
+  async #reviewRegularly(): Promise<void> {
+    const { signal } = this.#end;
+    while (!signal.aborted) {
+      // The heartbeat reports an unavailable cache.
+      await this.#review().catch(() => undefined);
+      await delay(reviewMs, undefined, { ref: false });
+    }
+  }
+
+  async #review(): Promise<void> {
+    const { signal } = this.#end;
+    // The last update may have failed or been evicted, with no change after it.
+    this.#published = 0n;
+    void this.#publishPosition();
+    const tables = this.#unread.candidates();
+    const keys = [writersKey(this.#id), ...tables.map((table) => readersKey(this.#id, table))];
+    const [writers, ...readers] = await this.#items.getMany(keys, { signal });
+    this.#hasWriters = writers !== undefined;
+    const unread = new Set(tables.filter((_table, at) => readers[at] === undefined));
+    const changed = this.#unread.review(unread, performance.now());
+    if (changed.length > 0) this.board.statesChanged();
+    // Frees the memory of results that will never be used again.
+    const paused = changed.filter((table) => this.#unread.stateOf(table) === "paused");
+    const tags = paused.flatMap((table) => tableWideTags(this.#id, table));
+    if (tags.length > 0) await this.#items.invalidateTags(tags, { signal });
+  }
+
+  #confirm(position: LogPosition): void {
+    this.#confirmed = position;
+    if (this.#hasNewInvalidations) this.#urgentUntil = performance.now() + afterInvalidationMs;
+    if (position >= this.#invalidated) this.#hasNewInvalidations = false;
+    void this.#publishPosition();
+  }
+
+  async #publishPosition(): Promise<void> {
+    const { signal } = this.#end;
+    if (this.#isPublishing || signal.aborted || this.#published >= this.#confirmed) return;
+    const { afterInvalidation, withWriters, otherwise } = positionIntervalMs;
+    const usualMs = this.#hasWriters ? withWriters : otherwise;
+    const intervalMs = this.#publishedAt < this.#urgentUntil ? afterInvalidation : usualMs;
+    const waitMs = this.#publishedAt + intervalMs - performance.now();
+    clearTimeout(this.#timer);
+    if (waitMs > 0) {
+      this.#timer = setTimeout(() => void this.#publishPosition(), waitMs).unref();
+      return;
+    }
+    this.#isPublishing = true;
+    this.#published = this.#confirmed;
+    this.#publishedAt = performance.now();
+    const [key, value] = [positionKey(this.#id), positionText(this.#confirmed)];
+    await this.#items.set(key, value, { ttl: "1d", signal }).catch(() => undefined);
+    this.#isPublishing = false;
+    void this.#publishPosition();
+  }
+}

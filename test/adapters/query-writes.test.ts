@@ -1,0 +1,184 @@
+// Which changes invalidate a statement, and that every way to write waits for the invalidation.
+import { sql } from "drizzle-orm";
+import { drizzle } from "drizzle-orm/postgres-js";
+import { CompiledQuery, Kysely, PostgresDialect } from "kysely";
+import pg from "pg";
+import postgres from "postgres";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
+import * as forDrizzle from "../../src/adapters/drizzle.js";
+import {
+  cached,
+  holdfastCache,
+  type QueryCacheOptions,
+  queryStats,
+} from "../../src/adapters/kysely.js";
+import * as forPrisma from "../../src/adapters/prisma.js";
+import { eventually } from "../eventually.js";
+import { noPostgres, postgresPrograms } from "../origin/own-postgres.js";
+import { newPrisma, type TestPrisma } from "./prisma-client.js";
+import { prismaTables } from "./prisma-queries.js";
+import { QueryScene } from "./query-scene.js";
+
+const isMissing = postgresPrograms() === undefined;
+if (isMissing) process.stderr.write(`skipped: writes and cached queries; ${noPostgres}\n`);
+
+const schema = `${prismaTables};
+  CREATE TABLE orgs (id int PRIMARY KEY, slug varchar(20) UNIQUE);
+  CREATE TABLE issues (id uuid PRIMARY KEY, org int REFERENCES orgs, n int);
+  CREATE FUNCTION total(orgs) RETURNS bigint STABLE LANGUAGE sql AS 'SELECT count(*) FROM issues';
+  CREATE FUNCTION near(int, int) RETURNS bool LANGUAGE sql AS 'SELECT count(*) > 0 FROM issues';
+  CREATE OPERATOR <~> (FUNCTION = near, LEFTARG = int, RIGHTARG = int);
+  CREATE TABLE guarded (id int PRIMARY KEY);
+  ALTER TABLE guarded ENABLE ROW LEVEL SECURITY; CREATE POLICY own ON guarded USING (near(id, 1))`;
+
+describe.skipIf(isMissing)("the query cache", () => {
+  let scene: QueryScene;
+  /** One connection, so that a write that waited for a second one would hang. */
+  const open = (more: QueryCacheOptions = {}) => {
+    const dialect = new PostgresDialect({
+      pool: new pg.Pool({ connectionString: scene.postgres.url, max: 1 }),
+    });
+    const db = new Kysely<object>({
+      dialect: holdfastCache(scene.cache, dialect, { ...scene.options, ...more }),
+    });
+    onTestFinished(() => db.destroy());
+    return db;
+  };
+  const openPostgresJs = () => {
+    const client = postgres(scene.postgres.url, { max: 1 });
+    onTestFinished(() => client.end());
+    return forDrizzle.holdfastCache(scene.cache, drizzle(client), scene.options);
+  };
+  const run = async (db: Kysely<object>, text: string, values: unknown[] = []) =>
+    (await db.executeQuery(CompiledQuery.raw(text, values))).rows;
+  const untilHit = (read: () => Promise<unknown>) =>
+    eventually(async () => expect(await scene.outcomes(read)).toEqual(["hit"]));
+  const title = 'SELECT title FROM "Post" WHERE id = 1';
+  const update = (to: string) => `UPDATE "Post" SET title = '${to}' WHERE id = 1`;
+
+  beforeAll(async () => {
+    scene = await QueryScene.start(schema);
+  });
+  afterAll(() => scene?.[Symbol.asyncDispose]());
+
+  const [byId, byOrg] = ["orgs: rows with the same id", "issues: rows with the same org"];
+  it.each<[string, unknown[], string[]]>([
+    ["issues WHERE org = $1 AND n > 0", [1], [byOrg]],
+    ["issues WHERE org = ANY ($1)", [[1, 2]], [byOrg]],
+    ["issues WHERE org = $1 OR n = 1", [1], ["issues: any row"]],
+    [
+      "issues WHERE id = $1",
+      ["A0EEBC99-9C0B-4EF8-BB6D-6BB9BD380A11"],
+      ["issues: rows with the same id"],
+    ],
+    ["orgs WHERE slug IN ($1, $2)", ["a", "b"], ["orgs: rows with the same slug"]],
+    ["orgs o JOIN issues ON org = o.id WHERE o.id IN ($1, $2)", [1, 2], [byOrg, byId]],
+    [
+      "orgs o, LATERAL (SELECT sum(n) FROM issues WHERE org = o.id) i WHERE id = $1",
+      [1],
+      [byOrg, byId],
+    ],
+    ["orgs WHERE id = ANY ($1)", [[...Array(40).keys()]], ["orgs: any row"]],
+    ["guarded", [], ["guarded: any row"]],
+  ])("reports what invalidates: %s", async (from, values, changes) => {
+    const [db, statement] = [open({ scope: "server" }), `SELECT * FROM ${from}`];
+    await untilHit(() => run(db, statement, values));
+    expect(queryStats(scene.cache).find((one) => one.statement === statement)).toMatchObject({
+      hits: 1,
+      invalidatedBy: changes.map((change) => `public.${change}`),
+    });
+  });
+
+  it.each([
+    ["SELECT o.total FROM orgs o", "it calls total"],
+    ["SELECT * FROM orgs WHERE id <~> 1", "operator <~>"],
+    ["SELECT * FROM orgs LIMIT random /* hidden */ ()", "it calls random"],
+    ["SELECT 'today 10:00'::timestamp FROM orgs", "today 10:00"],
+    ["SELECT table_to_xml('issues', true, true, '') FROM orgs", "it calls table_to_xml"],
+    ["SELECT relname FROM pg_class, orgs", "pg_class"],
+    ["SELECT 1", "it reads no table"],
+  ])("reports why it bypasses: %s", async (statement, reason) => {
+    const db = open();
+    await eventually(async () => {
+      await run(db, statement);
+      const stats = queryStats(scene.cache).find((one) => one.statement === statement);
+      expect(stats).toMatchObject({ misses: 0, bypassReason: expect.stringContaining(reason) });
+    });
+    expect(await run(db, "SELECT * FROM pg_prepared_statements")).toEqual([]);
+  });
+
+  it("keeps the properties of a result of postgres.js", async () => {
+    const db = openPostgresJs();
+    const read = async () => await db.execute(sql`SELECT id FROM users WHERE id < ${3}`);
+    const missed = await read();
+    await untilHit(read);
+    for (const { count, command, columns } of [missed, await read()]) {
+      expect([count, command, columns]).toMatchObject([2, "SELECT", [{ name: "id", type: 23 }]]);
+    }
+  });
+
+  it("warns if another Prisma extension takes over the reads", async () => {
+    const warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+    onTestFinished(() => warn.mockRestore());
+    const db = newPrisma(scene.postgres.url)
+      .$extends(forPrisma.holdfastCache(async () => scene.cache))
+      .$extends({ query: { $allOperations: async () => [] } });
+    await db.user["findMany"]?.();
+    expect(warn).toHaveBeenCalledWith(expect.stringContaining("read-replicas"), "HoldfastWarning");
+  });
+
+  it("has invalidated a write when it returns, however it was made", async () => {
+    const [reader, kysely, byDrizzle] = [open(), open(), openPostgresJs()];
+    const prisma = newPrisma(scene.postgres.url).$extends(
+      forPrisma.holdfastCache(scene.cache, scene.options),
+    );
+    onTestFinished(() => prisma.$disconnect());
+    const byModel = (db: TestPrisma, to: string) =>
+      db.post["update"]?.({ where: { id: 1 }, data: { title: to } }) as Promise<unknown>;
+    const writes: Record<string, (to: string) => Promise<unknown>> = {
+      statement: (to) => run(kysely, update(to)),
+      pinned: (to) => kysely.connection().execute((one) => run(one, update(to))),
+      asynchronous: async (to) => {
+        const transaction = await kysely.startTransaction().execute();
+        await run(transaction, "SET LOCAL synchronous_commit = off");
+        await run(transaction, update(to));
+        await transaction.commit().execute();
+      },
+      nested: (to) =>
+        byDrizzle.transaction((tx) => tx.transaction((inner) => inner.execute(update(to)))),
+      model: (to) => byModel(prisma, to),
+      batch: (to) => prisma.$transaction([byModel(prisma, to)]),
+      interactive: (to) =>
+        prisma.$transaction((tx) => tx.$transaction((inner) => byModel(inner, to))),
+    };
+    const unrelated = await scene.postgres.connect();
+    onTestFinished(() => unrelated.end());
+    await unrelated.query("BEGIN; INSERT INTO orgs VALUES (9)");
+    for (const [name, write] of Object.entries(writes)) {
+      await untilHit(() => run(reader, title));
+      await write(name);
+      // A bypass would protect this process only.
+      expect(await scene.outcomes(() => run(reader, title)), name).toEqual(["miss"]);
+      expect(await run(reader, title)).toEqual([{ title: name }]);
+    }
+  });
+
+  it("reads its own migration", async () => {
+    const db = open();
+    const read = () => run(db, "SELECT coins FROM users WHERE id = 3");
+    await untilHit(read);
+    await run(db, "ALTER TABLE users ALTER coins TYPE int8 USING coins + 7");
+    expect(await read()).toEqual([{ coins: "7" }]);
+  });
+
+  it("completes a write that no worker confirms, and reads it", async () => {
+    const db = open();
+    await untilHit(() => run(db, title));
+    await scene.leave();
+    for (const writeWait of [0, 50]) {
+      await cached(scene.cache, () => run(db, update(`${writeWait}`)), { writeWait });
+      expect(await run(db, title)).toEqual([{ title: `${writeWait}` }]);
+    }
+    expect(() => open({ writeWait: "soon" })).toThrow("writeWait");
+  });
+});
