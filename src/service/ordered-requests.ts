@@ -107,6 +107,10 @@ export class OrderedRequests implements ClientCache {
     const [first] = queue.waiting;
     queue.isRunning = first !== undefined;
     if (first === undefined) return;
+    if (queue.isCongested()) {
+      queue.onResume = () => this.#timers.soon(() => this.#advance(queue, this.#node.clock.now()));
+      return;
+    }
     const to = this.#remotePrimaryOf(first);
     const batch = to === undefined ? [] : this.#batchFor(to, queue.waiting);
     if (to !== undefined && batch.length > 1) this.#send(to, batch, queue);

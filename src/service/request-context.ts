@@ -35,6 +35,17 @@ export class RequestQueue {
   isRunning = false;
   /** Set it when the client has left: requests that have not started are then dropped. */
   isClosed = false;
+  /** Whether the client has stopped reading its replies. Call `resume` when that may have changed. */
+  isCongested: () => boolean = () => false;
+  /** Set while the queue is paused because of congestion. */
+  onResume: (() => void) | undefined;
+
+  resume(): void {
+    const { onResume } = this;
+    if (onResume === undefined || (!this.isClosed && this.isCongested())) return;
+    this.onResume = undefined;
+    onResume();
+  }
 }
 
 export type ExecuteOptions = {

@@ -287,6 +287,7 @@ export class Connection implements Client, Holder {
     this.#late.length = 0;
     if (this.#scripts !== undefined) this.#scripts.queue.isClosed = true;
     this.#runs?.goOn();
+    this.#scripts?.queue.resume();
     this.#options.memory.note(this, 0);
     this.services.pubsub.leaveAll(this);
     if (this.tracker !== undefined) this.services.tracking.end(this.tracker);
@@ -499,7 +500,7 @@ export class Connection implements Client, Holder {
     this.#runs?.beginGathered();
     if (this.#runs?.holdsUp(command)) return false;
     const isQueued = this.#isOrdered && mayQueue(this, command, words);
-    if (isQueued) this.#scripts ??= new ScriptPipeline();
+    if (isQueued) this.#scripts ??= new ScriptPipeline(() => this.#isFull);
     const scripts = isQueued ? this.#scripts : undefined;
     let reply: Reply | undefined | Promise<Reply>;
     this.queue = scripts?.queue;
@@ -675,5 +676,6 @@ export class Connection implements Client, Holder {
     for (const chunk of this.#late) held += chunk.length;
     memory.note(this, held);
     this.#runs?.goOn();
+    this.#scripts?.queue.resume();
   }
 }

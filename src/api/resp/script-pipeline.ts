@@ -9,12 +9,15 @@ import { type Client, type Command, isClientCommand, type Queued } from "./clien
 import { isScript } from "./commands/scripting.js";
 import { bulkCommandsMin } from "./transaction-plan.js";
 
-/** Requests in flight. Their replies are buffered, so this also bounds the client's memory. */
 const inFlightMax = 64;
 
 export class ScriptPipeline {
   readonly queue = new RequestQueue();
   inFlight = 0;
+
+  constructor(isCongested: () => boolean) {
+    this.queue.isCongested = isCongested;
+  }
 
   /** Whether a request has to wait for those in flight. */
   holdsUp(client: Client, command: Command, words: Args): boolean {

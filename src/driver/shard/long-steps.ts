@@ -12,6 +12,7 @@ import { CacheError } from "../../model/cache-error.js";
 import { type DataRecord, recordsIn } from "../../model/data-record.js";
 import { type DataRequest, type StepRequest, valueBytesOf } from "../../model/data-request.js";
 import type { ShardTime } from "../../model/ids.js";
+import type { RequestIdentity } from "../../model/data-request.js";
 import { limits } from "../../model/limits.js";
 import {
   fetchRequest,
@@ -117,6 +118,17 @@ export class LongSteps {
   /** Rejects all requests of a replica whose epoch has ended: it may no longer own their slots. */
   abort(primary: Primary): void {
     this.#reject((one) => one.primary === primary, primaryChanged);
+  }
+
+  /** Rejects a blocking command whose client has left, so that it pops nothing later. */
+  cancel({ clientId, requestSeq }: Pick<RequestIdentity, "clientId" | "requestSeq">): void {
+    this.#reject(
+      ({ request }) =>
+        request.kind === "step" &&
+        request.identity?.clientId === clientId &&
+        request.identity.requestSeq === requestSeq,
+      primaryChanged,
+    );
   }
 
   #enqueue<Request>(

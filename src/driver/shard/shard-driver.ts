@@ -314,6 +314,7 @@ export class ShardDriver {
   /** The caller of a step that waits has left. */
   endWait(identity: Pick<RequestIdentity, "clientId" | "requestSeq">): void {
     this.#waits.end(identity);
+    this.#options.longSteps.cancel(identity);
   }
 
   /** It is the turn of a key whose callers wait for its origin. */
