@@ -1,8 +1,8 @@
 // Formats the report of `cachectl memory` as text tables.
 
-import { largeItemBytes } from "../../src/model/item-sample.js";
-import { savedPartOf, unreadPartOf } from "../../src/model/memory-report.js";
-import { curveScales } from "../../src/model/miss-curve.js";
+import { largeItemBytes } from "../../src/model/statistics/item-sample.js";
+import { savedPartOf, unreadPartOf } from "../../src/model/statistics/memory-report.js";
+import { curveScales } from "../../src/model/statistics/miss-curve.js";
 import type {
   ItemGroup,
   MemoryAdvice,

@@ -1,7 +1,7 @@
 // Tracks the sizes of a namespace's large items in one shard, to find the largest without a full
 // scan. The overhead is a few bytes per 16 KiB.
 
-import { largeItemBytes } from "../model/item-sample.js";
+import { largeItemBytes } from "../model/statistics/item-sample.js";
 
 export class LargeSizes {
   /** Footprints by hash. Of two items at one hash, the one written last counts. */

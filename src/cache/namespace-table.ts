@@ -2,8 +2,8 @@
 // replicated metadata is allocated.
 
 import type { NamespaceId, Sequence } from "../model/ids.js";
-import { type NamespaceStats, noCounts } from "../model/namespace-stats.js";
 import type { ResolvedNamespace } from "../model/shard-store.js";
+import { type NamespaceStats, noCounts } from "../model/statistics/namespace-stats.js";
 import { Budget, shareOf } from "./budget/shared-budget.js";
 import { Namespace, type Surroundings } from "./namespace.js";
 

@@ -8,14 +8,14 @@ import { isLockInUse } from "../model/coordination/coordinate.js";
 import type { namespaceSettings } from "../model/data-record.js";
 import type { NamespaceId, Sequence, ShardTime } from "../model/ids.js";
 import type { EvictionPolicy, StoredConfig } from "../model/namespace-config.js";
+import type { PlainItem } from "../model/plain-item.js";
+import type { ResolvedNamespace } from "../model/shard-store.js";
 import {
   countNames,
   type NamespaceCounts,
   type NamespaceStats,
   noCounts,
-} from "../model/namespace-stats.js";
-import type { PlainItem } from "../model/plain-item.js";
-import type { ResolvedNamespace } from "../model/shard-store.js";
+} from "../model/statistics/namespace-stats.js";
 import { ShardMaximum } from "./budget/shard-maximum.js";
 import { type Amount, Budget, limitsOf, shareOf } from "./budget/shared-budget.js";
 import type { CurveSampler } from "./curve/curve-sampler.js";

@@ -1,7 +1,11 @@
 // Retains the counters of dropped replicas, so that a node's totals stay monotonic.
 
 import type { NamespaceId, ShardId } from "../model/ids.js";
-import { countNames, type NamespaceStats, sumOfCounts } from "../model/namespace-stats.js";
+import {
+  countNames,
+  type NamespaceStats,
+  sumOfCounts,
+} from "../model/statistics/namespace-stats.js";
 
 /** The sums by namespace and shard, without those that are all zero. */
 export class PastCounts {

@@ -2,14 +2,14 @@
 // items are sampled separately, since a few of them may use most of the memory.
 
 import type { NamespaceId, ShardTime } from "../model/ids.js";
+import { limits } from "../model/limits.js";
+import { type SampleWish, walkEnd } from "../model/shard-store.js";
 import {
   largeItemBytes,
   type SampledItem,
   type SampleQuota,
   type Steps,
-} from "../model/item-sample.js";
-import { limits } from "../model/limits.js";
-import { type SampleWish, walkEnd } from "../model/shard-store.js";
+} from "../model/statistics/item-sample.js";
 import { type Handle, none } from "./eviction/item-access.js";
 import { staleness } from "./expiry/stale.js";
 import type { Namespace } from "./namespace.js";

@@ -12,8 +12,6 @@ import type {
 } from "../model/data-record.js";
 import type { NamespaceId, Sequence, ShardId, ShardTime, Slot } from "../model/ids.js";
 import { ItemCursor, type ItemRun } from "../model/item-run.js";
-import type { SampledItem, Steps } from "../model/item-sample.js";
-import type { NamespaceStats } from "../model/namespace-stats.js";
 import { isPageKey } from "../model/page-key.js";
 import { PlainItem } from "../model/plain-item.js";
 import type { Merge, SlotRange } from "../model/shard-map.js";
@@ -39,6 +37,8 @@ import {
   type WalkChunk,
   walkEnd,
 } from "../model/shard-store.js";
+import type { SampledItem, Steps } from "../model/statistics/item-sample.js";
+import type { NamespaceStats } from "../model/statistics/namespace-stats.js";
 import type { StepProgram } from "../model/step.js";
 import { applyRecord } from "./apply.js";
 import type { Holding } from "./budget/allowance.js";

@@ -26,12 +26,12 @@ import type {
 } from "./data-request.js";
 import type { NamespaceId, Sequence, ShardId, ShardTime, Slot } from "./ids.js";
 import type { ItemRun } from "./item-run.js";
-import type { SampledItem, SampleQuota, Steps } from "./item-sample.js";
-import type { CurveCounts } from "./miss-curve.js";
 import type { NamespaceConfig } from "./namespace-config.js";
-import type { NamespaceStats } from "./namespace-stats.js";
 import type { PlainItem } from "./plain-item.js";
 import type { Merge, MergedPart, SlotRange } from "./shard-map.js";
+import type { SampledItem, SampleQuota, Steps } from "./statistics/item-sample.js";
+import type { CurveCounts } from "./statistics/miss-curve.js";
+import type { NamespaceStats } from "./statistics/namespace-stats.js";
 import type { StepWait } from "./step.js";
 
 /** The result of a read. The caller reuses one object for all reads. */

@@ -1,6 +1,8 @@
 // The public API of the TypeScript client. Anything not exported here may change at any time.
 
 export { CacheError, type ErrorCode, type Outcome } from "../model/cache-error.js";
+export type { ReadMode, WriteConcern } from "../model/namespace-config.js";
+export type { Policy, PolicyChange } from "../model/policy.js";
 export type {
   AgeGroup,
   CurvePoint,
@@ -12,9 +14,7 @@ export type {
   NamespaceMemory,
   NodeMemoryUse,
   PatternGroup,
-} from "../model/memory-report.js";
-export type { ReadMode, WriteConcern } from "../model/namespace-config.js";
-export type { Policy, PolicyChange } from "../model/policy.js";
+} from "../model/statistics/memory-report.js";
 export type { AdminClient, ChangeOptions } from "./admin/admin-client.js";
 export type { AdminOptions } from "./admin/admin-options.js";
 export type {

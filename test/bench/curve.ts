@@ -3,7 +3,7 @@
 
 import { parseArgs } from "node:util";
 import { sizeText, table } from "../../cli/output/table.js";
-import { curveScales } from "../../src/model/miss-curve.js";
+import { curveScales } from "../../src/model/statistics/miss-curve.js";
 import { say } from "../support/command-line.js";
 import { compare, replay, type Setting } from "../support/traces/compare-curve.js";
 import { ownPolicies } from "../support/traces/simulate.js";

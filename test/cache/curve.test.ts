@@ -5,7 +5,7 @@ import { fileURLToPath } from "node:url";
 import { describe, expect, it } from "vitest";
 import { Random } from "../../src/base/random.js";
 import { limits } from "../../src/model/limits.js";
-import { curveScales } from "../../src/model/miss-curve.js";
+import { curveScales } from "../../src/model/statistics/miss-curve.js";
 import { compare } from "../support/traces/compare-curve.js";
 import { zipf } from "../support/traces/draws.js";
 import { readTrace } from "../support/traces/trace.js";

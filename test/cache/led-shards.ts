@@ -6,7 +6,6 @@ import { createCacheEngine } from "../../src/cache/cache-engine.js";
 import type { DataRecord } from "../../src/model/data-record.js";
 import type { SetRequest } from "../../src/model/data-request.js";
 import { epoch, namespaceId, sequence, shardId, shardTime } from "../../src/model/ids.js";
-import { missCurveOf } from "../../src/model/miss-curve.js";
 import type { NamespaceConfig } from "../../src/model/namespace-config.js";
 import type {
   CacheEngine,
@@ -14,6 +13,7 @@ import type {
   MutationRequest,
   ShardStore,
 } from "../../src/model/shard-store.js";
+import { missCurveOf } from "../../src/model/statistics/miss-curve.js";
 import { configRecord, emptyResult, firstEpoch, setRequest } from "./requests.js";
 
 export type LedOptions = {

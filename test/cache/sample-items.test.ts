@@ -2,7 +2,7 @@
 import { expect, it } from "vitest";
 import { fromUtf8 } from "../../src/base/bytes.js";
 import { sequence, shardId, shardTime, slot } from "../../src/model/ids.js";
-import type { SampledItem } from "../../src/model/item-sample.js";
+import type { SampledItem } from "../../src/model/statistics/item-sample.js";
 import { LedShards, ledNamespace } from "./led-shards.js";
 import { deleteRequest, setRequest } from "./requests.js";
 

@@ -13,7 +13,7 @@ import type {
   Views,
 } from "../../src/api/console/view.js";
 import type { CacheError } from "../../src/model/cache-error.js";
-import type { MemoryReport } from "../../src/model/memory-report.js";
+import type { MemoryReport } from "../../src/model/statistics/memory-report.js";
 
 const slotMs = 20_000;
 const slots = 16_384;

@@ -6,7 +6,7 @@ import { utf8 } from "../../base/bytes.js";
 import type { Permission } from "../../model/access.js";
 import { CacheError } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
-import { readBy, seenBy } from "../../model/memory-report.js";
+import { readBy, seenBy } from "../../model/statistics/memory-report.js";
 import { callerOfRequest } from "../admission/caller.js";
 import type { AccessGuard } from "../admission/guard.js";
 import { asCacheError } from "../grpc/error-status.js";

@@ -6,7 +6,7 @@ import {
   type NamespaceMemory,
   savedPartOf,
   unreadPartOf,
-} from "../../model/memory-report.js";
+} from "../../model/statistics/memory-report.js";
 import type { GroupView, MemoryView, NamespaceMemoryView } from "./view.js";
 import { keyText } from "./views.js";
 

@@ -3,7 +3,7 @@
 
 import { after } from "../../base/time.js";
 import { CacheError } from "../../model/cache-error.js";
-import type { MemoryReport } from "../../model/memory-report.js";
+import type { MemoryReport } from "../../model/statistics/memory-report.js";
 import type { Clock } from "../../ports/clock.js";
 import type { Changed, ChangeTerms } from "../../service/admin/admin-service.js";
 import type { ClusterWatch } from "../../service/admin/cluster-watch.js";

@@ -3,7 +3,7 @@
 
 import type { Action, NamespaceView, Permission } from "../../model/access.js";
 import { CacheError } from "../../model/cache-error.js";
-import { type MemoryReport, readBy, seenBy } from "../../model/memory-report.js";
+import { type MemoryReport, readBy, seenBy } from "../../model/statistics/memory-report.js";
 
 /** The access that a caller needs for one request. */
 type Need = { readonly action: Action; readonly namespace?: string };

@@ -4,8 +4,8 @@
 // Simulations" (ATC 2017). Hot path: bench:curve.
 
 import type { ShardTime } from "../../model/ids.js";
-import { type CurveCounts, curveScales } from "../../model/miss-curve.js";
 import type { ResolvedNamespace } from "../../model/shard-store.js";
+import { type CurveCounts, curveScales } from "../../model/statistics/miss-curve.js";
 import { type Handle, none } from "../eviction/item-access.js";
 import { neverFresh } from "../expiry/expirations.js";
 import type { ItemLayout } from "../item/item-layout.js";

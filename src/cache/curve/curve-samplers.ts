@@ -3,8 +3,8 @@
 
 import type { NamespaceId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
-import type { CurveCounts } from "../../model/miss-curve.js";
 import type { CurveObserver, ResolvedNamespace } from "../../model/shard-store.js";
+import type { CurveCounts } from "../../model/statistics/miss-curve.js";
 import type { ItemLayout } from "../item/item-layout.js";
 import { CurveSampler, miniatureKeysMax, type SampledBudget } from "./curve-sampler.js";
 

@@ -10,9 +10,9 @@ import { emptyBytes } from "../../base/bytes.js";
 import { after, type Instant } from "../../base/time.js";
 import { CacheError } from "../../model/cache-error.js";
 import { type DataRecord, recordsIn } from "../../model/data-record.js";
+import type { RequestIdentity } from "../../model/data-request.js";
 import { type DataRequest, type StepRequest, valueBytesOf } from "../../model/data-request.js";
 import type { ShardTime } from "../../model/ids.js";
-import type { RequestIdentity } from "../../model/data-request.js";
 import { limits } from "../../model/limits.js";
 import {
   fetchRequest,

@@ -8,7 +8,7 @@ import type {
   MemoryContents,
   MemoryReport,
   NamespaceMemory,
-} from "../../model/memory-report.js";
+} from "../../model/statistics/memory-report.js";
 import type { AdminCalls } from "./admin-calls.js";
 import type { AdminOptions } from "./admin-options.js";
 import type { ChangeView } from "./admin-view.js";

@@ -7,7 +7,7 @@ import {
   type NamespaceStats,
   noCounts,
   sumOfCounts,
-} from "../../model/namespace-stats.js";
+} from "../../model/statistics/namespace-stats.js";
 import type { PrometheusMetrics } from "../../platform/prometheus-metrics.js";
 import { Slices } from "../../platform/slices.js";
 import { countedBy } from "../../service/admin/namespace-statistics.js";

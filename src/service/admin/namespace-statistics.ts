@@ -21,7 +21,7 @@ import {
   namespaceCounts,
   noCounts,
   sumOfCounts,
-} from "../../model/namespace-stats.js";
+} from "../../model/statistics/namespace-stats.js";
 import type { AdminService } from "./admin-service.js";
 import { askNodes } from "./ask-nodes.js";
 import { refusalAsOf, type StateAge } from "./control-reader.js";

@@ -1,7 +1,7 @@
 // Recommends the memory transfers between namespaces that would save the most origin loads.
 
-import type { MemoryAdvice } from "../../model/memory-report.js";
-import { type MissCurve, missesPerSecondAt } from "../../model/miss-curve.js";
+import type { MemoryAdvice } from "../../model/statistics/memory-report.js";
+import { type MissCurve, missesPerSecondAt } from "../../model/statistics/miss-curve.js";
 
 /** A namespace, as far as moves of memory are concerned. */
 export type Contender = {

@@ -2,7 +2,7 @@
 // measures each move before the next, and backs off when it reverses direction.
 
 import { after, type Instant } from "../../base/time.js";
-import type { MemoryAdvice } from "../../model/memory-report.js";
+import type { MemoryAdvice } from "../../model/statistics/memory-report.js";
 import { adviceFor, type Contender, roundBytes } from "./advice.js";
 
 /** Curves must have been counted for this long. They begin anew with every change of size. */

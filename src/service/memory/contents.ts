@@ -1,14 +1,14 @@
 // Groups a namespace's sampled items by age, key pattern and tag pattern.
 
 import { byteText, utf8 } from "../../base/bytes.js";
-import type { SampledItem, Steps } from "../../model/item-sample.js";
 import { limits } from "../../model/limits.js";
+import type { SampledItem, Steps } from "../../model/statistics/item-sample.js";
 import type {
   ItemGroup,
   LargeItem,
   MemoryContents,
   PatternGroup,
-} from "../../model/memory-report.js";
+} from "../../model/statistics/memory-report.js";
 import { NamePatterns } from "./name-patterns.js";
 
 const minuteMs = 60_000;

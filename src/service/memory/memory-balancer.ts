@@ -4,7 +4,7 @@
 import { after, type Instant, longAgo } from "../../base/time.js";
 import type { ControlState } from "../../control/state/control-state.js";
 import type { NodeDriver } from "../../driver/node.js";
-import { savedPartOf } from "../../model/memory-report.js";
+import { savedPartOf } from "../../model/statistics/memory-report.js";
 import type { AdminService } from "../admin/admin-service.js";
 import type { Contender } from "./advice.js";
 import { Balancer } from "./balancer.js";

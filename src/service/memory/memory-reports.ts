@@ -10,16 +10,20 @@ import type { NodeDriver } from "../../driver/node.js";
 import { CacheError } from "../../model/cache-error.js";
 import { needsVersion } from "../../model/cluster-version.js";
 import type { NamespaceId, NodeId } from "../../model/ids.js";
-import type { SampledItem, Steps } from "../../model/item-sample.js";
 import { limits } from "../../model/limits.js";
-import type { MemoryContents, MemoryReport, NamespaceMemory } from "../../model/memory-report.js";
+import type { SampledItem, Steps } from "../../model/statistics/item-sample.js";
+import type {
+  MemoryContents,
+  MemoryReport,
+  NamespaceMemory,
+} from "../../model/statistics/memory-report.js";
 import {
   type CurveCounts,
   curveScales,
   type MissCurve,
   missCurveOf,
   sampledReadsMin,
-} from "../../model/miss-curve.js";
+} from "../../model/statistics/miss-curve.js";
 import type { AdminService } from "../admin/admin-service.js";
 import { askNodes } from "../admin/ask-nodes.js";
 import { refusalAsOf, type StateAge } from "../admin/control-reader.js";

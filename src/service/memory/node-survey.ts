@@ -16,9 +16,9 @@ import type { NodeDriver } from "../../driver/node.js";
 import type { ShardDriver } from "../../driver/shard/shard-driver.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { NamespaceId } from "../../model/ids.js";
-import { type SampleQuota, type Steps, sampledItem } from "../../model/item-sample.js";
 import { limits } from "../../model/limits.js";
-import { curveCounts } from "../../model/miss-curve.js";
+import { type SampleQuota, type Steps, sampledItem } from "../../model/statistics/item-sample.js";
+import { curveCounts } from "../../model/statistics/miss-curve.js";
 import { OneSlots } from "../one-slots.js";
 import { PacedWork } from "./paced-work.js";
 

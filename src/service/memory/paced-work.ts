@@ -3,7 +3,7 @@
 
 import { after, type Duration, type Instant } from "../../base/time.js";
 import { CacheError } from "../../model/cache-error.js";
-import type { Steps } from "../../model/item-sample.js";
+import type { Steps } from "../../model/statistics/item-sample.js";
 import type { Clock } from "../../ports/clock.js";
 import type { Timers } from "../../ports/timers.js";
 

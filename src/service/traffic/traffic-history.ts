@@ -6,7 +6,11 @@ import { counter, list, message, since, struct, text, type ValueOf } from "../..
 import { type Instant, longAgo } from "../../base/time.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { limits } from "../../model/limits.js";
-import { type NamespaceCounts, noCounts, sumOfCounts } from "../../model/namespace-stats.js";
+import {
+  type NamespaceCounts,
+  noCounts,
+  sumOfCounts,
+} from "../../model/statistics/namespace-stats.js";
 import { countedByRole } from "../admin/namespace-statistics.js";
 import type { MeteredRequests, RequestMeter } from "./request-meter.js";
 

@@ -4,7 +4,7 @@
 import { Random } from "../../../src/base/random.js";
 import type { ShardTime } from "../../../src/model/ids.js";
 import { defaultNamespaceConfig } from "../../../src/model/namespace-config.js";
-import { evictionsOf } from "../../../src/model/namespace-stats.js";
+import { evictionsOf } from "../../../src/model/statistics/namespace-stats.js";
 import { type LoadResult, runLoad } from "./event-loop.js";
 import type { Abilities } from "./serve.js";
 import {

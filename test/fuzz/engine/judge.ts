@@ -2,8 +2,8 @@
 // the order in which a policy gives items up has tests of its own.
 
 import type { DataRecord, SetRecord } from "../../../src/model/data-record.js";
-import type { NamespaceStats } from "../../../src/model/namespace-stats.js";
 import type { Evaluation, MutationRequest, ShardStore } from "../../../src/model/shard-store.js";
+import type { NamespaceStats } from "../../../src/model/statistics/namespace-stats.js";
 import { type Expected, type NaiveItem, naiveFootprint } from "../../cache/naive-shard.js";
 import { check, same } from "./check.js";
 import type { Copies } from "./copies.js";

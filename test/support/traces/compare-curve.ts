@@ -2,8 +2,8 @@
 // real stores of each size.
 
 import { plainFootprint } from "../../../src/cache/footprint.js";
-import { curveScales, presentScale } from "../../../src/model/miss-curve.js";
 import type { EvictionPolicy } from "../../../src/model/namespace-config.js";
+import { curveScales, presentScale } from "../../../src/model/statistics/miss-curve.js";
 import { LedShards } from "../../cache/led-shards.js";
 import type { Trace } from "./trace.js";
 

@@ -1,7 +1,7 @@
 // The per-namespace counters of a shard replica, and their aggregation.
 
-import { counter, sentAs, struct, type ValueOf } from "../base/shape.js";
-import type { NamespaceId } from "./ids.js";
+import { counter, sentAs, struct, type ValueOf } from "../../base/shape.js";
+import type { NamespaceId } from "../ids.js";
 
 const count = sentAs<number, number>(counter(), { to: Math.round, from: (value) => value });
 

@@ -1,6 +1,15 @@
 // The types of the item samples behind `cachectl memory`.
 
-import { bytes, counter, double, list, struct, text, type ValueOf, word } from "../base/shape.js";
+import {
+  bytes,
+  counter,
+  double,
+  list,
+  struct,
+  text,
+  type ValueOf,
+  word,
+} from "../../base/shape.js";
 
 /** Items from this size on are all known to their shard, so that no sample misses the largest. */
 export const largeItemBytes = 16 * 1024;
