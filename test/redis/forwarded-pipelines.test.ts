@@ -4,6 +4,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { Redis } from "ioredis";
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from "vitest";
+import { TurnShare } from "../../src/api/admission/turn-share.js";
 import { fromUtf8, utf8 } from "../../src/base/bytes.js";
 import { Random } from "../../src/base/random.js";
 import { limits } from "../../src/model/limits.js";
@@ -68,6 +69,19 @@ describe("at a node that forwards", () => {
     return seen;
   }
 
+  it("pauses queued scripts while their client does not read", async () => {
+    const [slow, observer] = [other.client(), owner.client()];
+    await slow.ping();
+    slow.stream.pause();
+    const script = "redis.call('INCR', KEYS[1]) return string.rep('x', 1000000)";
+    const replies = Promise.all(times(60, () => slow.eval(script, 1, "paused")));
+    await delay(1500);
+    expect(Number(await observer.get("paused"))).toBeLessThan(50);
+    slow.stream.resume();
+    await replies;
+    expect(await observer.getdel("paused")).toBe("60");
+  });
+
   it("the writes of one slot travel together, one request at a time", async () => {
     const seen = watchForwards();
     const lines = times(500, (at) => ["SET", `{together}${at % 50}`, `${at}`]);
@@ -79,6 +93,8 @@ describe("at a node that forwards", () => {
   });
 
   it("a second command on a key does not hold up those on other keys", async () => {
+    // A time slice that ended between two commands on one key would hold up the rest.
+    vi.spyOn(TurnShare.prototype, "isSpent", "get").mockReturnValue(false);
     // No forward leaves before many wait, so that the machine's speed does not matter.
     const { calls } = other.running.node;
     const call = calls.call.bind(calls);
