@@ -1,8 +1,8 @@
 // Copies single members of large hashes, sets and sorted sets. Change tracking names only keys, but
 // a relayed command also names its members, so its cost need not depend on the size of the key.
 //
-// Notifications for a key are attributed to such a command while it is open. One of them may stem
-// from a direct client, so the key is still copied whole from time to time, and before a cutover.
+// Until those members are copied, notifications for the key are assumed to come from that command.
+// This can hide a direct write, so the whole key is also copied periodically and before a cutover.
 
 import { ServerError } from "../resp/reply-parser.js";
 import { bytesOf, type Command, contentOf, listOf, textOf } from "./connection.js";

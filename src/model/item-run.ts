@@ -92,7 +92,7 @@ export class ItemCursor {
     const hasKey = keyLength > 0 && keyLength <= limits.keyBytesMax;
     const hasTimes = Number.isFinite(this.writtenAt) && Number.isFinite(item.expiresAt);
     if (!hasKey || !hasTimes || valueLength > limits.valueBytesMax) {
-      throw new DecodeError("an item's key, value or time is out of range");
+      throw new DecodeError("cannot decode item: invalid key length, value size or timestamp");
     }
   }
 }

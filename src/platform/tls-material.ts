@@ -135,7 +135,7 @@ export class TlsMaterial implements Disposable {
       loaded.name?.kind !== this.#loaded.name?.kind ||
       loaded.name?.name !== this.#loaded.name?.name
     ) {
-      throw new TlsFileError(`${this.#paths.cert} names another node now`);
+      throw new TlsFileError(`cannot reload ${this.#paths.cert}: it names another node`);
     }
     if (loaded.flaw !== undefined && this.flaw === undefined) throw new TlsFileError(loaded.flaw);
     if (!isUsable(loaded) && isUsable(this.#loaded)) {

@@ -1,5 +1,5 @@
-// Runs a client's pipelined commands for one slot as one atomic operation (step). It runs only as
-// many as have the same guarantees together as separately; the sender resubmits the rest.
+// Runs a client's pipelined commands for one slot as one atomic operation (step). It stops where a
+// batch would weaken replication or overtake a blocked client; the sender resubmits the rest.
 
 import { emptyBytes } from "../base/bytes.js";
 import { limits } from "../model/limits.js";

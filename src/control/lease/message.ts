@@ -1,4 +1,4 @@
-// Messages between nodes and the leader about leases, positions and releases (peer kind "lease").
+// Messages between nodes and the Raft leader: leases, replication positions and giving up shards.
 // Each may be lost, repeated, delayed or reordered without harm.
 
 import {

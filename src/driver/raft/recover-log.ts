@@ -53,7 +53,7 @@ export function recoverLog(options: NodeOptions): RecoveredLog {
   }
   const isEmpty = log.entries.length === 0;
   if (membership === undefined && !isEmpty) {
-    const text = `the data directory of ${self.id} does not name the first voters`;
+    const text = `the data directory of ${self.id} has a Raft log but no initial membership`;
     throw new CacheError("INVALID_ARGUMENT", `${text}; start it once with the original --voters`);
   }
   const bootstrap = membership ?? { voters: [], learners: [] };

@@ -1,4 +1,4 @@
-// Everything that this node sends to one peer. Both lanes share one connection, control first.
+// Outgoing messages to one peer. Control and bulk traffic share one connection, control first.
 // When both nodes have dialed, they keep the connection of the one whose name sorts first (ADR 39).
 
 import { status } from "@grpc/grpc-js";
