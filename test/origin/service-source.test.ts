@@ -141,8 +141,9 @@ it("reads no more of an endless response than an item may have", async () => {
   let sent = 0;
   answer = (_request, response) => {
     const more = () => {
+      if (response.destroyed) return;
       sent += 65_536;
-      response.write(Buffer.alloc(65_536), () => setImmediate(more));
+      response.write(Buffer.alloc(65_536), (error) => error || setImmediate(more));
     };
     response.on("close", () => response.destroy());
     more();

@@ -43,7 +43,7 @@ it.each([
   [whole, "needs DATABASE_URL, but that environment variable is unset or empty"],
   [whole.replace("cache:", "cash:"), "cash is unknown; valid fields are cache, "],
   [whole.replace("cache.internal:7401", "cache"), '"cache" is not host:port'],
-  [whole.replace('"{id}"', '"{id"'), 'tables.users.key is invalid: "{id" has a single {'],
+  [whole.replace('"{id}"', '"{id"'), 'tables.users.key is invalid: "{id" has an unmatched {'],
   [whole.replace("namespace: users", "namespace: a b"), 'namespace name "a b" is not'],
   [whole.replace("publication: holdfast", "publication: a'b"), "publication must be a name"],
   ["tables: [", "it is not valid YAML"],
