@@ -48,7 +48,7 @@ export class Totals {
 
   /** Seeds per minute of real time. */
   get seedsPerMinute(): number {
-    return Math.round((this.seeds / Math.max(this.seconds, 0.001)) * 60);
+    return Math.ceil((this.seeds / Math.max(this.seconds, 0.001)) * 60);
   }
 
   /** Adds the results of a seed. */
