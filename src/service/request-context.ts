@@ -35,7 +35,7 @@ export class RequestQueue {
   isRunning = false;
   /** Set it when the client has left: requests that have not started are then dropped. */
   isClosed = false;
-  /** Whether the client has stopped reading its replies. Call `resume` when that may have changed. */
+  /** Whether the client has stopped reading its replies. Call `resume` when that changes. */
   isCongested: () => boolean = () => false;
   /** Set while the queue is paused because of congestion. */
   onResume: (() => void) | undefined;
