@@ -74,13 +74,12 @@ describe("at a node that forwards", () => {
     await slow.ping();
     slow.stream.pause();
     const script = "redis.call('INCR', KEYS[1]) return ('x'):rep(1000):rep(1000)";
-    // On an overloaded machine, single requests of this size may time out.
-    const replies = Promise.allSettled(times(60, () => slow.eval(script, 1, "paused")));
+    const replies = Promise.all(times(60, () => slow.eval(script, 1, "paused")));
     await delay(1500);
     expect(Number(await observer.get("paused"))).toBeLessThan(50);
     slow.stream.resume();
     await replies;
-    expect(Number(await observer.getdel("paused"))).toBeGreaterThan(50);
+    expect(await observer.getdel("paused")).toBe("60");
   });
 
   it("the writes of one slot travel together, one request at a time", async () => {
