@@ -8,7 +8,7 @@ const pure = {
   base: [],
   model: ["base"],
   raft: ["model", "base"],
-  control: ["model", "base"],
+  control: ["compat", "model", "base"],
   replication: ["model", "base"],
   // What only an older release needs; deleted whole once no release speaks its version any more.
   compat: ["model", "base"],

@@ -1,9 +1,10 @@
 // The state machine of the control plane: a pure, total function from state and command to state
 // and result (PROTOCOL §2). No clock, no randomness, no unordered iteration, no throw.
 // Error messages and history reasons produced here are part of the hashed state (I4), so rewording
-// one requires a new cluster version.
+// one requires a new cluster version (compat/released-messages.ts).
 
 import { unreachable } from "../../base/assert.js";
+import { messageAt } from "../../compat/released-messages.js";
 import type { ControlState } from "../state/control-state.js";
 import { Draft } from "../state/draft.js";
 import { applyBootstrap } from "./bootstrap.js";
@@ -65,10 +66,13 @@ export function applyCommand(state: ControlState, index: number, logged: LoggedC
 
   const { basisIndex, at: time, requestId, by, command } = logged;
   const draft = new Draft(state, { index, time, basisIndex, by });
-  const result =
+  const outcome =
     draft.isBootstrapped || command.kind === "bootstrap"
       ? applyKind(draft, command)
       : refused(draft, "CONFLICT", "the cluster is not bootstrapped yet");
+  const result = outcome.ok
+    ? outcome
+    : { ...outcome, message: messageAt(state.clusterVersion, outcome.message) };
   if (result.ok) {
     settleOperations(draft, state);
     const { nodes, namespaces, settings } = draft;

@@ -80,14 +80,15 @@ function successorOf(draft: Draft, shard: Shard, wanted: NodeId | undefined): Me
     (member) => !sameMember(member, primary) && isActive(draft.nodes, member),
   );
   if (wanted === undefined) {
-    const message = `shard ${id} has no other in-sync copy`;
+    const message = `shard ${id} has no other in-sync replica; wait for a backup to catch up`;
     return able[0] ?? { code: "NOT_ENOUGH_REPLICAS", message };
   }
-  if (!draft.nodes.has(wanted)) return { code: "NOT_FOUND", message: `no node "${wanted}"` };
+  if (!draft.nodes.has(wanted))
+    return { code: "NOT_FOUND", message: `node "${wanted}" does not exist` };
   const names = able.map(({ node }) => node).join(", ") || "none";
   return (
     able.find(({ node }) => node === wanted) ??
-    conflict(`${wanted} has no in-sync copy of shard ${id} to take over; have: ${names}`)
+    conflict(`${wanted} has no in-sync replica of shard ${id}; eligible nodes: ${names}`)
   );
 }
 
@@ -126,10 +127,12 @@ function handOversOf({ shards }: Draft, node: NodeId): number {
 function beginRefusal(draft: Draft, shard: Shard, to: Member): Refusal | undefined {
   const { primary } = shard;
   if (primary === undefined || !isEligible(draft.nodes, primary)) {
-    return conflict(`shard ${shard.id} has no primary that could hand over`);
+    return conflict(`shard ${shard.id} has no live primary; wait for its failover`);
   }
   if (shard.pendingOp !== undefined) {
-    return conflict(`operation ${shard.pendingOp} is under way on shard ${shard.id}`);
+    return conflict(
+      `operation ${shard.pendingOp} is in progress on shard ${shard.id}; wait for it to finish`,
+    );
   }
   if (sameMember(primary, to) && !mayPause(draft, shard)) {
     return conflict(`${memberText(to)} is the primary of shard ${shard.id} already`);

@@ -30,12 +30,12 @@ type Beginning = Omit<Merge, "parts" | "time" | "count"> & { readonly ordinal: n
 export function applyBeginMerge(draft: Draft, { at, reason }: BeginMerge): CommandResult {
   const [shard, other] = draft.shards.filter(({ slots }) => slots.hi + 1 === at || slots.lo === at);
   if (shard === undefined || other === undefined) {
-    return refused(draft, "CONFLICT", `no two shards meet at slot ${at}`);
+    return refused(draft, "CONFLICT", `slot ${at} is not the boundary between two shards`);
   }
   const [earlier = mergeOf(draft.underWay)] = splitsByShard(draft.underWay).values();
   if (earlier !== undefined) {
     const text = `operation ${earlier.id} ${earlier.kind}s shard ${earlier.shard}`;
-    return refused(draft, "CONFLICT", `${text}; wait for its end`);
+    return refused(draft, "CONFLICT", `${text}; wait for it to finish`);
   }
   const head = { kind: "merge", shard: shard.id, basis: shard.epoch, phase: "queued" } as const;
   const id = draft.beginOperation({ ...head, other: other.id, renumbered: undefined, reason });

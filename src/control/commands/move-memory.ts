@@ -16,10 +16,14 @@ export function applyMoveMemory(draft: Draft, command: MoveMemory): CommandResul
   const [from, to] = [draft.namespaces.get(command.from), draft.namespaces.get(command.to)];
   if (from === undefined || to === undefined) {
     const name = from === undefined ? command.from : command.to;
-    return refused(draft, "UNKNOWN_NAMESPACE", `no namespace is called "${name}"`);
+    return refused(draft, "UNKNOWN_NAMESPACE", `namespace "${name}" does not exist`);
   }
   if ([from, to].some(({ version }, at) => version !== (expectVersions[at] ?? version))) {
-    return refused(draft, "CONFLICT", `${from.name} or ${to.name} has changed meanwhile`);
+    return refused(
+      draft,
+      "CONFLICT",
+      `namespace ${from.name} or ${to.name} changed concurrently; retry`,
+    );
   }
   const problem =
     amountRefusal(from, to, bytes) ??
@@ -58,7 +62,7 @@ export function sizeRefusal(
   if (config.maxBytesPct === 0) return undefined;
   const following = [...namespaces.values()].filter((one) => one.config.maxBytesPct > 0);
   if (following.length === 1 && config.maxBytesPct === 100) return undefined;
-  return `${name} has a part of the nodes' memory, not a size: change its max_bytes_pct instead`;
+  return `${name} is sized as a percentage of memory; change its max_bytes_pct instead`;
 }
 
 /** The setting which says that there may be no other place that has the items. */

@@ -32,7 +32,7 @@ export function applyBeginMoves(draft: Draft, command: BeginMoves): CommandResul
   const { items, together, parent, reason } = command;
   const other = [...draft.underWay.values()].find((one) => one.kind === "rebalance");
   if (together && other !== undefined) {
-    return refused(draft, "CONFLICT", `operation ${other.id} rebalances already`);
+    return refused(draft, "CONFLICT", `a rebalance is already in progress (operation ${other.id})`);
   }
   const moving = new Set(movesByShard(draft.underWay).keys());
   const possible: { readonly shard: Shard; readonly from: Member; readonly to: Member }[] = [];
@@ -82,7 +82,7 @@ function moveRefusal(
   const sites = sitesOf(draft);
   if (!sites.some((site) => isAt(site, target))) {
     const regions = sites.map(({ region }) => region).join(" and ");
-    return conflict(`copies belong in ${regions}, and ${to.node} is in ${target?.region}`);
+    return conflict(`replicas must be in ${regions}, but ${to.node} is in ${target?.region}`);
   }
   if (!copiesOf(shard).some(({ node }) => node === to.node)) return undefined;
   if (sameMember(shard.primary, from) && !sameMember(from, to) && hasMember(shard.inSync, to)) {

@@ -36,7 +36,7 @@ export function applyCreateNamespace(draft: Draft, command: CreateNamespace): Co
     return refused(draft, "NAMESPACE_EXISTS", `namespace ${name} exists already`);
   }
   if (draft.namespaces.size >= limits.namespacesMax) {
-    const message = `the cluster has ${limits.namespacesMax} namespaces already, which is the most`;
+    const message = `the limit of ${limits.namespacesMax} namespaces is reached; delete one first`;
     return refused(draft, "INVALID_ARGUMENT", message);
   }
   const tooLarge = budgetRefusal(draft, { namespace: name, config });
@@ -119,7 +119,7 @@ export function applyEffective(draft: Draft, command: Effective): CommandResult 
 }
 
 function unknown(draft: Draft, name: string): CommandResult {
-  return refused(draft, "UNKNOWN_NAMESPACE", `no namespace is called "${name}"`);
+  return refused(draft, "UNKNOWN_NAMESPACE", `namespace "${name}" does not exist`);
 }
 
 function nameRefusal(name: string): Refusal | undefined {
@@ -139,7 +139,7 @@ export function databaseRefusal(
     (one) => one.name !== name && one.config.redisDb === redisDb,
   );
   if (other === undefined) return undefined;
-  const message = `redis_db ${redisDb} is namespace ${other.name} already`;
+  const message = `redis_db ${redisDb} is already assigned to namespace ${other.name}`;
   return { code: "INVALID_ARGUMENT", message };
 }
 

@@ -83,7 +83,7 @@ function malformedRegister(draft: Draft, command: Register): Refusal | undefined
     return invalid(`${command.node} was removed; it may come back with an empty data directory`);
   }
   if (before === undefined && draft.nodes.size >= limits.nodesMax) {
-    return invalid(`the cluster has ${limits.nodesMax} nodes already, which is the most`);
+    return invalid(`the limit of ${limits.nodesMax} nodes is reached; remove one first`);
   }
   return undefined;
 }
@@ -199,7 +199,8 @@ function transitionRefusal(
   to: SetNodeState["state"],
 ): Refusal | undefined {
   const no = (message: string): Refusal => ({ code: "CONFLICT", message });
-  if (node.state === "GONE") return no(`${node.id} is gone; it may register anew`);
+  if (node.state === "GONE")
+    return no(`${node.id} was removed; it can rejoin with an empty data directory`);
   if (to !== "GONE") {
     return node.state === "FENCED" ? no(`${node.id} is fenced; unfence it first`) : undefined;
   }

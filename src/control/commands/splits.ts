@@ -31,22 +31,23 @@ export function applyBeginSplit(draft: Draft, command: BeginSplit): CommandResul
 
 function cutRefusal(draft: Draft, shard: Shard, at: Slot): Refusal | undefined {
   const { lo, hi } = shard.slots;
-  if (lo === hi) return conflict(`shard ${shard.id} has one slot only`);
+  if (lo === hi) return conflict(`shard ${shard.id} cannot be split: it has only one slot`);
   if (at <= lo || at > hi) {
-    const message = `shard ${shard.id} can be cut at slots ${lo + 1} to ${hi}, not at ${at}`;
+    const message = `shard ${shard.id} can be split at slots ${lo + 1} to ${hi}, not at ${at}`;
     return { code: "INVALID_ARGUMENT", message };
   }
   const existing = splitsByShard(draft.underWay).get(shard.id);
   if (existing !== undefined)
-    return conflict(`operation ${existing.id} splits shard ${shard.id} already`);
+    return conflict(`operation ${existing.id} is already splitting shard ${shard.id}`);
   const merge = mergeOf(draft.underWay);
-  if (merge !== undefined) return conflict(`operation ${merge.id} merges shards; wait for its end`);
+  if (merge !== undefined)
+    return conflict(`operation ${merge.id} merges shards; wait for it to finish`);
   return fullRefusal(draft);
 }
 
 function fullRefusal(draft: Draft): Refusal | undefined {
   if (draft.shards.length < limits.shardsMax) return undefined;
-  return conflict(`the cluster has ${limits.shardsMax} shards already, which is the most`);
+  return conflict(`the limit of ${limits.shardsMax} shards is reached; merge shards first`);
 }
 
 /**

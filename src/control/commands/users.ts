@@ -31,7 +31,7 @@ export function applyCreateUser(draft: Draft, { name, grants }: CreateUser): Com
     return refused(draft, "CONFLICT", `user ${name} exists already`);
   }
   if (draft.users.size >= limits.usersMax) {
-    const message = `the cluster has ${limits.usersMax} users already, which is the most`;
+    const message = `the limit of ${limits.usersMax} users is reached; delete one first`;
     return refused(draft, "INVALID_ARGUMENT", message);
   }
   const change = { add: grants, remove: [] };
@@ -57,7 +57,7 @@ export function applyChangeGrants(draft: Draft, command: ChangeGrants): CommandR
   const user = userIn(draft.users, name);
   if (user === undefined) return unknown(draft, name);
   if (name === adminName) {
-    const message = `user ${adminName} may do everything; its role cannot be changed`;
+    const message = `user ${adminName} has all permissions; its role cannot be changed`;
     return refused(draft, "INVALID_ARGUMENT", message);
   }
   const grants = changedGrants(user.grants, { add, remove });
@@ -126,5 +126,5 @@ function grantsText(grants: readonly Grant[]): string {
 }
 
 function unknown(draft: Draft, name: string): CommandResult {
-  return refused(draft, "NOT_FOUND", `no user is called ${JSON.stringify(name.slice(0, 64))}`);
+  return refused(draft, "NOT_FOUND", `user ${JSON.stringify(name.slice(0, 64))} does not exist`);
 }
