@@ -25,7 +25,11 @@ function stripComments(text) {
 }
 
 /** The native compiler, about five times as fast as the one that other tools still need. */
-const tsc = ["node", "node_modules/typescript-native/bin/tsc", "--pretty", "false", "-p"];
+function tsc(project) {
+  const state = `node_modules/.cache/${project.replaceAll("/", "-")}.tsbuildinfo`;
+  const options = ["--pretty", "false", "--incremental", "--tsBuildInfoFile", state];
+  return ["node", "node_modules/typescript-native/bin/tsc", ...options, "-p", project];
+}
 
 /** Name, what it finds, and the command; run with the binaries of node_modules. */
 const steps = [
@@ -34,19 +38,14 @@ const steps = [
     "format and lint",
     ["biome", "ci", "--colors=off", "--error-on-warnings", "--max-diagnostics=100", "."],
   ],
-  ["types", "types everywhere", [...tsc, "tsconfig.json"]],
+  ["types", "types everywhere", tsc("tsconfig.json")],
   [
     "page",
     "types of the console's page",
-    [...tsc, "src/console/tsconfig.json"],
+    tsc("src/console/tsconfig.json"),
     () => has("src/console"),
   ],
-  [
-    "purity",
-    "no Node or DOM type on the pure floors",
-    [...tsc, "tsconfig.core.json"],
-    hasPureSources,
-  ],
+  ["purity", "no Node or DOM type on the pure floors", tsc("tsconfig.core.json"), hasPureSources],
   ["layers", "arrows only point down", ["node", "scripts/layers.mjs"]],
   ["dead", "unused files, exports, packages", ["knip", "--no-progress"]],
   ["gen", "src/gen is what proto/ gives", ["node", "scripts/proto.mjs", "--check"]],
