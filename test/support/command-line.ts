@@ -20,7 +20,7 @@ export type BenchWish = {
   readonly tls: boolean;
   /** bench:sdk only: measure `holdfast --processes` with so many; 1 = the usual benchmark. */
   readonly processes: number;
-  /** bench:resp only: measure what so many idle connections cost, and nothing else. */
+  /** bench:mix only: measure what so many idle connections cost, and nothing else. */
   readonly idle: number;
   /** bench:reshard only: the megabytes of values that move; 0 = by the length of the run. */
   readonly megabytes: number;

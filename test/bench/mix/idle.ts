@@ -1,4 +1,4 @@
-// `npm run bench:resp -- --idle 10000`: what connections that do nothing cost a node, and whether
+// `npm run bench:mix -- --idle 10000`: what connections that do nothing cost a node, and whether
 // the others notice them.
 
 import { type ChildProcess, fork } from "node:child_process";

@@ -1,0 +1,223 @@
+// `npm run bench:mix`: the server CPU time of what applications send, and the latency at a fixed
+// request rate, beside Redis and Valkey. `--only` takes parts and single workloads; `--idle N`
+// measures the cost of N idle connections instead.
+
+import { table } from "../../../cli/output/table.js";
+import { BenchCluster } from "../../support/cluster.js";
+import { type BenchResult, type BenchWish, runBench, say } from "../../support/command-line.js";
+import { holdfastVersion } from "../../support/machine.js";
+import { RedisProcess, redisPrograms } from "../../support/redis-server.js";
+import { rounded, type Summary } from "../../support/samples.js";
+import { idleBytesMax, measureIdle } from "./idle.js";
+import { jobDatabase, jobLoad, respLoad, type Subject, sdkLoad, sdkWorkloads } from "./loads.js";
+import { cpuPerOperation, type Effort, latencies, requestsPerSecond } from "./measure.js";
+import { common, forwarded, other, type Workload } from "./workloads.js";
+
+const full = { turnMs: 250, warmUpMs: 1200, turns: 5, latencySeconds: 10 };
+const quick = { turnMs: 120, warmUpMs: 600, turns: 3, latencySeconds: 3 };
+const pipelineDepth = 16;
+/** The ports of the first node's proxy listener and of the other servers, after the base port. */
+const [proxyOffset, peerOffset] = [50, 180];
+/** A node that shares its cores with the load must not lose its lease. */
+const leaseMs = 10_000;
+
+/** The workloads of each part. */
+const parts = {
+  common: [...Object.keys(common), "bullmq-job"],
+  other: Object.keys(other),
+  proxy: Object.keys(forwarded),
+  sdk: Object.keys(sdkWorkloads),
+  latency: ["latency-1-node", "latency-3-nodes"],
+};
+
+/** Microseconds per operation, with Holdfast first. */
+type CpuRow = { readonly name: string; readonly depth: number; readonly us: readonly number[] };
+type LatencyRow = { readonly name: string; readonly summaries: readonly Summary[] };
+
+/** The newest installed version of each of Redis and Valkey. */
+function peerPrograms(): ReturnType<typeof redisPrograms> {
+  const programs = redisPrograms().sort((a, b) => b.major - a.major);
+  return ["Redis", "Valkey"].flatMap(
+    (maker) => programs.find(({ name }) => name.startsWith(maker)) ?? [],
+  );
+}
+
+function subjectOf(name: string, port: number, pids: readonly number[]): Subject {
+  return { name, port, pids, fixtures: new Set(), operations: 0 };
+}
+
+function holdfastOf(cluster: BenchCluster, basePort: number): Subject {
+  const pids = cluster.addresses.map((_, at) => cluster.program(`n${at + 1}`).pid ?? 0);
+  return subjectOf("Holdfast", basePort + proxyOffset, pids);
+}
+
+class Mix {
+  readonly cpu: CpuRow[] = [];
+  readonly latency: LatencyRow[] = [];
+  readonly #wish: BenchWish;
+  readonly #effort: Effort & { readonly latencySeconds: number };
+  readonly #wanted: ReadonlySet<string>;
+
+  constructor(wish: BenchWish) {
+    const { only } = wish;
+    this.#wish = wish;
+    this.#effort = wish.quick ? quick : full;
+    this.#wanted = new Set(
+      Object.entries(parts).flatMap(([part, names]) =>
+        names.filter((name) => only === undefined || only.has(part) || only.has(name)),
+      ),
+    );
+  }
+
+  async run(): Promise<void> {
+    await this.#on(1, [...parts.common, ...parts.other, "latency-1-node"], async (all, cluster) => {
+      await this.#commands(all, common);
+      await this.#jobs(all, cluster);
+      await this.#commands(all, other);
+      await this.#latency(all, "latency-1-node");
+    });
+    await this.#on(3, [...parts.proxy, ...parts.sdk, "latency-3-nodes"], async (all, cluster) => {
+      await this.#commands(all, forwarded);
+      await this.#latency(all, "latency-3-nodes");
+      for (const [name, workload] of Object.entries(sdkWorkloads)) {
+        await this.#measure(name, 1, all.slice(0, 1), () => sdkLoad(cluster.client, workload));
+      }
+    });
+  }
+
+  /** Starts the servers, if one of the workloads is wanted. Beside a cluster, each has a replica. */
+  async #on(
+    nodes: number,
+    names: readonly string[],
+    measure: (subjects: readonly Subject[], cluster: BenchCluster) => Promise<void>,
+  ): Promise<void> {
+    if (!names.some((name) => this.#wanted.has(name))) return;
+    const { basePort } = this.#wish;
+    await using cluster = await BenchCluster.start({ nodes, basePort, leaseMs, memory: "1gb" });
+    const subjects = [holdfastOf(cluster, basePort)];
+    const servers: RedisProcess[] = [];
+    try {
+      for (const { program, name } of peerPrograms()) {
+        const first = servers.length;
+        const port = basePort + peerOffset + first;
+        const primary = await RedisProcess.start({ program, port });
+        servers.push(primary);
+        if (nodes > 1) servers.push(await primary.startReplica(port + 1));
+        const pids = servers.slice(first).map(({ pid }) => pid);
+        subjects.push(subjectOf(name, port, pids));
+      }
+      await measure(subjects, cluster);
+    } finally {
+      for (const server of servers) await server[Symbol.asyncDispose]();
+    }
+  }
+
+  async #commands(subjects: readonly Subject[], all: Record<string, Workload>): Promise<void> {
+    for (const [name, workload] of Object.entries(all)) {
+      for (const depth of workload.isNeverPipelined ? [1] : [pipelineDepth, 1]) {
+        const open = (subject: Subject) => respLoad(subject, workload, depth);
+        // The pipelined run has compiled the command's code.
+        const isWarm = depth === 1 && !workload.isNeverPipelined;
+        await this.#measure(name, depth, subjects, open, isWarm ? 0.25 : 1);
+      }
+    }
+  }
+
+  async #jobs(subjects: readonly Subject[], { client: { admin } }: BenchCluster): Promise<void> {
+    if (!this.#wanted.has("bullmq-job")) return;
+    const settings = {
+      redis_db: `${jobDatabase}`,
+      one_slot: "true",
+      eviction: "none",
+      write_concern: "insync",
+    };
+    const { index } = await admin.createNamespace("jobs", { ...settings, max_bytes: "64mb" });
+    await admin.waitEffective("jobs", index);
+    await this.#measure("bullmq-job", 1, subjects, jobLoad, 5);
+  }
+
+  /** @param warmUp a factor for the time that compiling takes */
+  async #measure(
+    name: string,
+    depth: number,
+    subjects: readonly Subject[],
+    open: Parameters<typeof cpuPerOperation>[1],
+    warmUp = 1,
+  ): Promise<void> {
+    if (!this.#wanted.has(name)) return;
+    const effort = { ...this.#effort, warmUpMs: warmUp * this.#effort.warmUpMs };
+    const us = (await cpuPerOperation(subjects, open, effort)).map(rounded);
+    say(`${name}, depth ${depth}: ${us.join(", ")} µs`);
+    this.cpu.push({ name, depth, us });
+  }
+
+  async #latency(subjects: readonly Subject[], name: string): Promise<void> {
+    if (!this.#wanted.has(name)) return;
+    say(name);
+    this.latency.push({ name, summaries: await latencies(subjects, this.#effort.latencySeconds) });
+  }
+}
+
+const right = (head: string) => ({ head: head.toUpperCase(), align: "right" }) as const;
+
+async function bench(wish: BenchWish): Promise<BenchResult> {
+  if (wish.idle > 0) return benchIdle(wish);
+  const peers = peerPrograms().map(({ name }) => name);
+  const mix = new Mix(wish);
+  await mix.run();
+  const cpu = table(
+    [
+      { head: "CPU PER OPERATION" },
+      ...["pipeline", "µs", ...peers.map((n) => `× ${n}`)].map(right),
+    ],
+    mix.cpu.map(({ name, depth, us: [own = 0, ...theirs] }) => [
+      ...[name, `${depth}`, own.toFixed(1)],
+      ...peers.map((_, at) => (theirs[at] === undefined ? "" : (own / theirs[at]).toFixed(1))),
+    ]),
+  );
+  const latency = table(
+    [{ head: `P50 / P99 MS AT ${requestsPerSecond}/S` }, ...["Holdfast", ...peers].map(right)],
+    mix.latency.map(({ name, summaries }) => [
+      name,
+      ...summaries.map(({ p50Ms, p99Ms }) => `${p50Ms} / ${p99Ms}`),
+    ]),
+  );
+  const tables = [mix.cpu.length > 0 ? [cpu] : [], mix.latency.length > 0 ? [latency] : []];
+  return {
+    versions: {
+      holdfast: holdfastVersion(),
+      ...Object.fromEntries(peers.map((n) => n.split(" "))),
+    },
+    text: tables.flat().join("\n\n"),
+    record: { servers: ["Holdfast", ...peers], cpu: mix.cpu, latency: mix.latency },
+  };
+}
+
+async function benchIdle({ idle, basePort, quick: isQuick }: BenchWish): Promise<BenchResult> {
+  say(`starting one node, and ${idle} idle connections`);
+  await using cluster = await BenchCluster.start({ nodes: 1, basePort, leaseMs });
+  const subject = holdfastOf(cluster, basePort);
+  await using load = await respLoad(subject, common.get, 1);
+  const numbers = Array.from({ length: isQuick ? 15_000 : 100_000 }, (_, at) => at);
+  const run = await load.plan(numbers);
+  const { port, pids } = subject;
+  const options = { connections: idle, port, pid: pids[0] ?? 0, rounds: isQuick ? 1 : 3 };
+  const cost = await measureIdle(options, async () => {
+    const start = performance.now();
+    await run();
+    return (1000 * numbers.length) / (performance.now() - start);
+  });
+  const { bytesEach, othersRatio } = cost;
+  const lines = [
+    ["bytes each", `${bytesEach}`, `≤ ${idleBytesMax}`, bytesEach <= idleBytesMax ? "yes" : "no"],
+    ["GET of others, to without them", `${othersRatio}`, "1", othersRatio > 0.9 ? "yes" : "no"],
+  ];
+  const heads = [`${idle} IDLE CONNECTIONS`, "VALUE", "TARGET", "MET"].map((head) => ({ head }));
+  return {
+    versions: { holdfast: holdfastVersion() },
+    text: table(heads, lines),
+    record: { idle: cost },
+  };
+}
+
+runBench("bench:mix", bench, [...Object.keys(parts), ...Object.values(parts).flat()]);
