@@ -21,7 +21,7 @@ import {
   UsageError,
   wholeNumberFlag,
 } from "./config/flags.js";
-import { memoryOf } from "./config/node-config.js";
+import { demandAddressable, memoryOf } from "./config/node-config.js";
 import { banner, deathNotice, defaultBasePort } from "./local/banner.js";
 import { untilWhole } from "./local/cluster-health.js";
 import {
@@ -114,7 +114,7 @@ function wishOf(flags: Flags): ClusterWish {
   };
   const lease = flags.get("lease-ms");
   const memory = flags.get("memory");
-  if (memory !== undefined) memoryOf(memory, "--memory");
+  if (memory !== undefined) demandAddressable(memoryOf(memory, "--memory"));
   const data = resolve(flags.get("data") ?? ".holdfast");
   const regions = flags.has("regions") ? regionsOf(flags.get("regions") ?? "") : undefined;
   const nodes = number("nodes", regions?.length ?? 3, 1, nodesMax);

@@ -12,6 +12,7 @@ import { releaseVersion } from "../platform/release.js";
 import { printFailure } from "./config/failure.js";
 import { exitCodeOfStart, helpText, parseFlags, UsageError } from "./config/flags.js";
 import {
+  demandAddressable,
   type NodeConfig,
   nodeFlags,
   readNodeConfig,
@@ -96,6 +97,7 @@ async function run(words: readonly string[]): Promise<void> {
     if (isRemoved && config.rejoins) markRemoved(config.data);
     fail(`${config.id}: ${reason}`, 1, isRemoved);
   };
+  demandAddressable(config.memoryBytes);
   const running = await startNode(config, ended, () => readNodeFields(flags, process.cwd()));
   greet(config);
   if (running.node.lostVotes.includes(config.id)) {

@@ -47,6 +47,8 @@ it("shares memory out and gives each node its own name, ports, folder and certif
 it("refuses what cannot be shared, and says why", () => {
   expect(() => planned(2, "--zone", "rack-1")).toThrow(/omit --zone/);
   expect(() => planned(8, "--memory", "64mb")).toThrow(/too small for 8 processes/);
+  expect(() => planned(2, "--memory", "64gb")).toThrow(/exceeds the 31gb/);
+  expect(planned(2, "--memory", "62gb")).toHaveLength(2);
   expect(() => planned(2, "--http", "127.0.0.1:7402")).toThrow(/would use port 7402/);
   const tls = ["--tls-cert", "/c/mine.pem", "--tls-key", "/c/mine.key", "--tls-ca", "/c/ca.pem"];
   expect(() => planned(2, ...tls)).toThrow(/its own certificate.*as node-a\.pem/);

@@ -23,6 +23,9 @@ export type ArenaOptions = {
   readonly isStocked?: boolean;
 };
 
+/** The most that handles can address with pages of the default size, in whole GiB. */
+export const arenaBytesMax = 31 * 1024 ** 3;
+
 const pageBytesMin = 1024;
 const pageBytesMax = 256 * 1024;
 

@@ -3,6 +3,7 @@
 
 import { dirname, isAbsolute, join, resolve } from "node:path";
 import type { ClientRates } from "../../api/admission/rate-limiter.js";
+import { arenaBytesMax } from "../../cache/memory/arena.js";
 import { isLease } from "../../model/cluster-settings.js";
 import { firstShardsFor } from "../../model/first-shards.js";
 import { isNodeId, type NodeId } from "../../model/ids.js";
@@ -273,6 +274,17 @@ export function memoryOf(text: string, origin: string): number {
   const least = 16 * 1024 * 1024;
   if (bytes !== undefined && bytes >= least) return bytes;
   throw new UsageError(`${origin} is "${text}"; it must be a size of at least 16mb, such as 1gb`);
+}
+
+/** @throws {UsageError} when one process cannot address so much memory for items */
+export function demandAddressable(memoryBytes: number): void {
+  const gibMax = arenaBytesMax / 1024 ** 3;
+  if (memoryBytes <= arenaBytesMax) return;
+  const processes = Math.ceil(memoryBytes / arenaBytesMax);
+  throw new UsageError(
+    `--memory exceeds the ${gibMax}gb that one process can address; lower it, or split it over ` +
+      `${processes} times as many processes with --processes`,
+  );
 }
 
 function levelOf(text: string, origin: string): LogLevel {

@@ -6,7 +6,7 @@ import { availableParallelism } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { isNodeId } from "../../model/ids.js";
 import { type Flags, UsageError, wholeNumberFlag } from "../config/flags.js";
-import type { NodeConfig } from "../config/node-config.js";
+import { demandAddressable, type NodeConfig } from "../config/node-config.js";
 
 /** HTTP ports are usually 100 above those of gRPC. */
 const processesMax = 64;
@@ -33,6 +33,7 @@ export function planProcesses(given: Flags, config: NodeConfig, processes: numbe
   if (memory < memoryMin) {
     throw new UsageError(`--memory is too small for ${processes} processes of at least 16mb each`);
   }
+  demandAddressable(memory);
   const first = voters.length + founders.length;
   const isAlone = joined === undefined && first === 0;
   const all = Array.from({ length: processes }, (_, at) => {
