@@ -8,6 +8,7 @@ import { hotKeyMutants } from "./catalogue-hot-keys.js";
 import { leaseMutants } from "./catalogue-lease.js";
 import { leaseChangeMutants } from "./catalogue-lease-changes.js";
 import { loadMutants } from "./catalogue-loads.js";
+import { memoryMutants } from "./catalogue-memory.js";
 import { mergeMutants } from "./catalogue-merges.js";
 import { moveMutants } from "./catalogue-moves.js";
 import { nearMutants } from "./catalogue-near.js";
@@ -36,6 +37,7 @@ export const catalogue: readonly Mutant[] = [
   ...streamMutants,
   ...failoverMutants,
   ...moveMutants,
+  ...memoryMutants,
   ...splitMutants,
   ...mergeMutants,
   ...serviceMutants,

@@ -2,8 +2,9 @@
 
 import { assert } from "../base/assert.js";
 import { spokenVersions } from "../model/cluster-version.js";
-import type { NamespaceId, ShardId } from "../model/ids.js";
-import type { CacheEngine } from "../model/shard-store.js";
+import type { NamespaceId, Sequence, ShardId, ShardTime } from "../model/ids.js";
+import { defaultNamespaceConfig } from "../model/namespace-config.js";
+import type { CacheEngine, ShardStore } from "../model/shard-store.js";
 import type { StepProgram } from "../model/step.js";
 import { allowanceFor, leastAllowance } from "./budget/allowance.js";
 import { type Amount, less, limitsOf, nothing, unlimited } from "./budget/shared-budget.js";
@@ -45,6 +46,7 @@ export function createCacheEngine(options: CacheEngineOptions = {}): CacheEngine
   /** The items of split and merged stores that have yet to move, oldest first. */
   const waiting: WaitingItems[] = [];
   let allowance = 1;
+  let empty: ShardStore | undefined;
   const open = (shard: ShardId): CacheShardStore => {
     assert(!stores.has(shard), () => `shard ${shard} has no store yet`);
     const store = new CacheShardStore({ shard, limits, memory, rules, holders, past, steps });
@@ -86,6 +88,14 @@ export function createCacheEngine(options: CacheEngineOptions = {}): CacheEngine
       memory.budgets.reassign(change, (id) => spareOf(stores, id, areCopiesAwaited)),
     endOverdrafts: () => memory.budgets.endOverdrafts(),
     curves: memory.samplers,
+    reads: memory.reads,
+    readNothing(request) {
+      empty ??= emptyStore(options);
+      return empty.evaluate(
+        { ...request, namespace: "" },
+        { now: 1 as ShardTime, last: 1 as Sequence },
+      );
+    },
     past: () => past.all(),
     bytesUsed: () => memory.bytes,
     bytesHeld: () => memory.heldBytes,
@@ -101,6 +111,21 @@ export function createCacheEngine(options: CacheEngineOptions = {}): CacheEngine
       return true;
     },
   };
+}
+
+/** A store that is no shard of the node. Its only namespace has the empty name. */
+function emptyStore(options: CacheEngineOptions): ShardStore {
+  const store = createCacheEngine({ ...options, memory: {} }).open(0 as ShardId);
+  const settings = { name: "", version: 1, generation: 1, shareBytes: 0, shareItems: 0 };
+  const namespace = 1 as NamespaceId;
+  const record = {
+    kind: "config",
+    namespace,
+    config: defaultNamespaceConfig,
+    ...settings,
+  } as const;
+  store.apply(1 as Sequence, record, 0 as ShardTime);
+  return store;
 }
 
 function storeOf(stores: Contents["stores"], shard: ShardId): CacheShardStore {

@@ -6,7 +6,7 @@ import { hashIn } from "../base/hash.js";
 import type { ValueOf } from "../base/shape.js";
 import { isLockInUse } from "../model/coordination/coordinate.js";
 import type { namespaceSettings } from "../model/data-record.js";
-import type { NamespaceId, Sequence, ShardTime } from "../model/ids.js";
+import type { NamespaceId, Sequence, ShardId, ShardTime } from "../model/ids.js";
 import type { EvictionPolicy, StoredConfig } from "../model/namespace-config.js";
 import type { PlainItem } from "../model/plain-item.js";
 import type { ResolvedNamespace } from "../model/shard-store.js";
@@ -47,7 +47,11 @@ const lockBytesMax = 512 * 1024;
 export type NamespaceSettings = ValueOf<typeof namespaceSettings>;
 
 /** The state that a shard's namespaces share. */
-export type Surroundings = { readonly memory: NodeMemory; readonly tags: TagStamps };
+export type Surroundings = {
+  readonly shard: ShardId;
+  readonly memory: NodeMemory;
+  readonly tags: TagStamps;
+};
 
 export class Namespace {
   readonly id: NamespaceId;
@@ -62,6 +66,7 @@ export class Namespace {
   pageOwner = 0;
   /** Whether its shard has to check if it exceeds its share. */
   isSuspect = false;
+  readonly #shard: ShardId;
   readonly #memory: NodeMemory;
   readonly #items: ItemLayout;
   #settings: ResolvedNamespace;
@@ -105,7 +110,8 @@ export class Namespace {
   /** After a split or merge: where its items wait, and this shard's estimated part of them. */
   waiting: { readonly among: readonly Namespace[]; readonly part: number } | undefined = undefined;
 
-  constructor(id: NamespaceId, settings: NamespaceSettings, { memory, tags }: Surroundings) {
+  constructor(id: NamespaceId, settings: NamespaceSettings, { shard, memory, tags }: Surroundings) {
+    this.#shard = shard;
     this.id = id;
     this.seed = seedOf(id);
     this.stamps = new InvalidationStamps(this, tags);
@@ -119,6 +125,7 @@ export class Namespace {
     this.share = shareOf(this.#settings, 1);
     this.bytesMax = this.#maximum.bytes(this.#settings, 1);
     this.budget.count(this.share, 1);
+    this.budget.members.add(this);
   }
 
   get settings(): ResolvedNamespace {
@@ -174,7 +181,9 @@ export class Namespace {
     this.#countHeld(-this.heldItems(), -this.heldBytes());
     this.budget.count(this.share, -1);
     this.ownWanted = 0;
+    this.budget.members.delete(this);
     this.budget = budget;
+    budget.members.add(this);
     budget.count(this.share, 1);
     this.#countHeld(this.heldItems(), this.heldBytes());
     this.#tellOrder();
@@ -335,6 +344,7 @@ export class Namespace {
     this.noteUse(item);
     this.counts.hits++;
     this.#items.noteRead(item);
+    this.#memory.reads.note(this.#shard, hash, this.#items.bytes(item));
     this.sampler?.read(this, hash, item, now);
   }
 

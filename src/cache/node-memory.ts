@@ -7,6 +7,7 @@ import { CommonBudgets } from "./budget/shared-budget.js";
 import { CurveSamplers } from "./curve/curve-samplers.js";
 import { type Handle, none } from "./eviction/item-access.js";
 import { NodeOrder } from "./eviction/node-order.js";
+import { ReadSamples } from "./eviction/read-samples.js";
 import type { ShardOrder } from "./eviction/shard-order.js";
 import type { HashIndex } from "./index/hash-index.js";
 import { SegmentTable } from "./index/segment-table.js";
@@ -80,6 +81,7 @@ export class NodeMemory {
   copies = 0;
   readonly tags = new TagNames();
   readonly budgets = new CommonBudgets();
+  readonly reads = new ReadSamples();
   readonly samplers: CurveSamplers;
   readonly #arena: Arena;
   readonly #arenaBytesMax: number;

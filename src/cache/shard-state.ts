@@ -96,6 +96,8 @@ export class ShardState {
   isReleased = false;
   /** The last record before it began to lead. Another copy answered the reads until then. */
   ledSince = 0 as Sequence;
+  /** No item is left that an invalidation up to this sequence has killed. */
+  sweptTo = Number.POSITIVE_INFINITY;
   /** What is left of the shards that it was merged from. */
   past = new MergedPast();
   waitingItems: ItemSupply | undefined = undefined;
@@ -190,6 +192,14 @@ export class ShardState {
     while (item !== none && !items.matches(item, owner, key, hash)) item = index.next();
     if (item !== none || this.waitingItems === undefined) return item;
     return this.waitingItems.claim(this, { namespace: namespace.id, key, hash });
+  }
+
+  /** Replaces the contents of `out` by the items with this hash: usually one at most. */
+  itemsAt(hash: number, out: Handle[]): void {
+    out.length = 0;
+    for (let item = this.index.seek(hash); item !== none; item = this.index.next()) {
+      if (this.items.computeHash(item) === hash >>> 0) out.push(item);
+    }
   }
 
   /** Whether an item is neither invalidated, not even softly, nor expired. */

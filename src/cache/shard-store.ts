@@ -152,6 +152,18 @@ export class CacheShardStore implements ShardStore {
     return true;
   }
 
+  noteReads(hashes: readonly number[]): void {
+    const state = this.#state;
+    const found: Handle[] = [];
+    for (const hash of hashes) {
+      state.itemsAt(hash, found);
+      for (const item of found) {
+        const namespace = state.ownerOf(item);
+        if (!state.isPage(namespace, item)) namespace.order.hit(item);
+      }
+    }
+  }
+
   uncount(id: NamespaceId, isHit: boolean): void {
     const namespace = this.#state.namespace(id);
     if (namespace === undefined) return;

@@ -534,6 +534,9 @@ export class NodeDriver {
       case "replication":
         this.#process?.shards.receive(from, payload, now);
         return;
+      case "memory":
+        this.#process?.shards.memory.receive(from, payload, now);
+        return;
       case "call":
         this.calls.receiveCall(from, payload);
         return;

@@ -16538,7 +16538,10 @@ export namespace cache {
                 CALL = 4,
 
                 /** ANSWER value */
-                ANSWER = 5
+                ANSWER = 5,
+
+                /** MEMORY value */
+                MEMORY = 6
             }
         }
 

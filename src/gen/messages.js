@@ -23922,6 +23922,7 @@ export const cache = $root.cache = (() => {
                 values[valuesById[3] = "REPLICATION"] = 3;
                 values[valuesById[4] = "CALL"] = 4;
                 values[valuesById[5] = "ANSWER"] = 5;
+                values[valuesById[6] = "MEMORY"] = 6;
                 return values;
             })();
 

@@ -248,6 +248,9 @@ export type ShardStore = {
   /** When the item that was read has been written. */
   writtenAt(item: PlainItem, version: Sequence): ShardTime;
 
+  /** Tells the eviction policy that another replica has answered reads of these hashes. */
+  noteReads(hashes: readonly number[]): void;
+
   /** Call it after a {@link read} that is to be repeated: it does not count then. */
   uncount(namespace: NamespaceId, isHit: boolean): void;
 
@@ -446,6 +449,10 @@ export type CacheEngine = {
   /** Follows the rules of this cluster version from now on; before the first call, the newest. */
   speak(version: ClusterVersion): void;
   readonly curves: CurveObserver;
+  /** A sample of the hits since the last `take`: the hashes of their keys, by shard. */
+  readonly reads: { readonly isEmpty: boolean; take(): ReadonlyMap<ShardId, readonly number[]> };
+  /** Evaluates a step that only reads as if its namespace existed and were empty. */
+  readNothing(request: StepRequest): Evaluation;
   /** Tells the listener of the items that leave the shards that this node leads. */
   listen(listener: RemovalListener): void;
   /** The counters of copies that were dropped or emptied. */

@@ -5,7 +5,7 @@ import type { ClusterVersion, SpokenVersions } from "../model/cluster-version.js
 import type { ClusterId, NodeId } from "../model/ids.js";
 
 /** The core that a message belongs to. The payload is in that core's own encoding. */
-export type PeerMessageKind = "raft" | "lease" | "replication" | "call" | "answer";
+export type PeerMessageKind = "raft" | "lease" | "replication" | "call" | "answer" | "memory";
 
 /** Small and urgent messages use `control`, so that they do not wait behind bulk. */
 export type PeerLane = "control" | "bulk";

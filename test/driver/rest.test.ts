@@ -32,7 +32,7 @@ beforeAll(() => {
 describe("a cluster at rest", () => {
   it("ticks seldom, and sends one heartbeat for all copies on a node", () => {
     let ticks = 0;
-    const sent = { raft: 0, lease: 0, replication: 0, call: 0, answer: 0 };
+    const sent = { raft: 0, lease: 0, replication: 0, call: 0, answer: 0, memory: 0 };
     for (const { driver } of nodes) driver.onTick(() => ticks++);
     cluster.network.intercept = ({ message }) => {
       sent[message.kind]++;

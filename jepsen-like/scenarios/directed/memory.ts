@@ -2,6 +2,7 @@
 // allow for. Only the primaries' records evict, on whichever node they are.
 
 import type { Directed } from "./directed.js";
+import { fullCacheScenarios } from "./full-caches.js";
 import { castOf, recordsOf } from "./parts.js";
 import type { Stage } from "./stage.js";
 
@@ -89,4 +90,8 @@ const evictionInHandOver: Directed = {
   },
 };
 
-export const memoryScenarios: readonly Directed[] = [oneNodeShort, evictionInHandOver];
+export const memoryScenarios: readonly Directed[] = [
+  oneNodeShort,
+  evictionInHandOver,
+  ...fullCacheScenarios,
+];

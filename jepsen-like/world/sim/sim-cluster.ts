@@ -97,6 +97,7 @@ const wakeNumbers: Record<WakeReason, number> = {
   disk: 7,
   client: 8,
   signal: 9,
+  memory: 10,
 };
 
 /** How often the checks of the whole cluster run, virtual milliseconds. */

@@ -13,12 +13,17 @@ import { type Lack, Victims } from "./victims.js";
 /** The most surplus items that one write evicts, which takes a fraction of a millisecond. */
 const excessStep = 256;
 
+/** The margin for writes that help to empty a namespace: a part of its limits, and at least. */
+const margin = { part: 1 / 4, bytes: 1024 * 1024, items: 1024 };
+
 export type Demand = {
   /** What a write adds to its namespace. */
   readonly growth: Amount;
   /** The items that it replaces. Their memory becomes free, and they are never victims. */
   readonly replaced: readonly Handle[];
   readonly now: ShardTime;
+  /** Whether it may use the margin beyond the limits if nothing can be evicted. */
+  readonly mayExceedLimit?: boolean;
 };
 
 /** Shared by all callers that need no eviction. */
@@ -70,7 +75,7 @@ export function evictionsFor(
   const isRoom = lack.bytes <= 0 && lack.items <= 0 && lack.own <= 0;
   if (isRoom || isAlone(namespace, demand, 0)) return noEvictions;
   // Replacements that are not larger than the old items always fit.
-  if (!namespace.evicts && growth.items === 0 && growth.bytes <= 0) {
+  if (!namespace.evicts && growth.items <= 0 && growth.bytes <= 0) {
     if (replaced.every((item) => state.isLive(namespace, item, now))) return noEvictions;
   }
   const victims = new Victims(
@@ -87,8 +92,16 @@ export function evictionsFor(
   if (evictions.length > limits.evictionsPerWriteMax) return "later";
   if (victims.areEnough || isAlone(namespace, demand, evictions.length)) return evictions;
   const isAllDirty = state.dirty.sizeOf(namespace.id).items >= namespace.budget.held.items;
-  if (!victims.areCutShort || !namespace.evicts || isAllDirty) return "never";
+  if (!victims.areCutShort || !namespace.evicts || isAllDirty) {
+    return demand.mayExceedLimit && isWithinMargin(namespace, lack) ? evictions : "never";
+  }
   return victims.areNearlyEnough ? evictions : "later";
+}
+
+function isWithinMargin({ budget }: Namespace, { bytes, items, own }: Lack): boolean {
+  const bytesMax = Math.max(margin.bytes, budget.bytesMax * margin.part);
+  const itemsMax = Math.max(margin.items, budget.itemsMax * margin.part);
+  return Math.max(bytes, own) <= bytesMax && items <= itemsMax;
 }
 
 /** Whether the budget's only item is written. It may exceed this node's part of the budget. */

@@ -5,6 +5,7 @@ import type { NamespaceId } from "../../model/ids.js";
 import type { StoredConfig } from "../../model/namespace-config.js";
 import type { ResolvedNamespace } from "../../model/shard-store.js";
 import type { CurveSampler } from "../curve/curve-sampler.js";
+import type { Namespace } from "../namespace.js";
 
 /** Writes may add to an overdraft as much again, up to this part of the budget. */
 const headroomPart = 1 / 8;
@@ -28,6 +29,8 @@ export class Budget {
   readonly share = { bytes: 0, items: 0 };
   /** Σ of their items. */
   readonly held = { bytes: 0, items: 0 };
+  /** The namespace in each of the shards that has used it. */
+  readonly members = new Set<Namespace>();
   /** Their surplus from shards that came or left; see {@link CommonBudgets.reassign}. */
   overdraft = nothing;
   /** The same with room for writes, which would otherwise evict although more shards are coming. */

@@ -29,6 +29,8 @@ export class Sweeper {
   /** Records that may have killed items, and that no pass has covered yet, ascending. */
   #kills: Sequence[] = [];
   #lastKill = 0 as Sequence;
+  /** The large items that the present pass checks first, since they free the most. */
+  #large: Iterator<number> | undefined = undefined;
   readonly #range: Handle[] = [];
   readonly #expire = (item: Handle) => {
     if (this.#state.counts) this.#state.ownerOf(item).counts.expirations++;
@@ -50,6 +52,7 @@ export class Sweeper {
   /** A record that may have killed items was applied. */
   note(sequence: Sequence): void {
     this.#lastKill = sequence;
+    this.#state.sweptTo = Math.min(this.#state.sweptTo, sequence - 1);
     if (this.#kills.length < killsMax) this.#kills.push(sequence);
   }
 
@@ -85,7 +88,9 @@ export class Sweeper {
     this.#clearedTo = 0 as Sequence;
     this.#cursor = undefined;
     this.#kills = [];
+    this.#large = undefined;
     this.note(this.#state.newestKill());
+    this.#state.sweptTo = 0;
   }
 
   /** Frees pages whose items have left. */
@@ -108,8 +113,15 @@ export class Sweeper {
     while (looked < max) {
       const from = this.#begin();
       if (from === undefined) break;
-      this.#cursor = this.#state.range(from, range, max - looked);
-      looked += range.length;
+      const large = this.#large?.next().value;
+      if (large === undefined) {
+        this.#large = undefined;
+        this.#cursor = this.#state.range(from, range, max - looked);
+        looked += range.length;
+      } else {
+        this.#state.itemsAt(large, range);
+        looked++;
+      }
       for (const item of range) {
         const namespace = this.#state.ownerOf(item);
         const kill = namespace.killOf(item);
@@ -117,7 +129,7 @@ export class Sweeper {
         this.#state.take(item, false);
         freed++;
       }
-      if (this.#cursor >= walkEnd) this.#end();
+      if (this.#cursor === walkEnd) this.#end();
     }
     range.length = 0;
     return freed;
@@ -132,10 +144,24 @@ export class Sweeper {
     if (this.#kills.length === 0 && this.#lastKill > this.#acked) this.#kills = [this.#lastKill];
     this.#cursor = 0;
     this.#ackedAtBegin = this.#acked;
+    this.#large = this.#largeHashes();
     return 0;
   }
 
+  *#largeHashes(): Generator<number> {
+    for (const { large, stamps } of [...this.#state.namespaces.values()]) {
+      if (stamps.newest <= this.#state.sweptTo) continue;
+      // New items are added at the end, and must not prolong the pass.
+      let left = large.sizes.size;
+      for (const hash of large.sizes.keys()) {
+        if (left-- === 0) break;
+        yield hash;
+      }
+    }
+  }
+
   #end(): void {
+    this.#state.sweptTo = this.#kills.length > 0 ? this.#ackedAtBegin : Number.POSITIVE_INFINITY;
     this.#cursor = undefined;
     this.#clearedTo = this.#ackedAtBegin;
     for (const namespace of [...this.#state.namespaces.values()]) this.#forgetWhenEmpty(namespace);

@@ -43,6 +43,8 @@ export class Decision {
   readonly last: Sequence;
   /** What other shards must evict for it. */
   elsewhere: readonly Eviction[] = [];
+  /** Whether it runs although the namespace is full and nothing can be evicted. */
+  mayExceedLimit = false;
   readonly #writer: Writer;
 
   constructor(state: ShardState, namespace: Namespace, writer: Writer, context: EvaluationContext) {

@@ -4,7 +4,7 @@ import { needsVersion, spokenVersions } from "../../model/cluster-version.js";
 import { type EvictRecord, hasKeptFields, rareFields } from "../../model/data-record.js";
 import type { Sequence } from "../../model/ids.js";
 import type { Evaluation, Eviction } from "../../model/shard-store.js";
-import { type Demand, evictionsFor } from "../budget/budget.js";
+import { type Demand, evictionsFor, noItems } from "../budget/budget.js";
 import { type Amount, nothing } from "../budget/shared-budget.js";
 import { type Handle, none } from "../eviction/item-access.js";
 import { footprintOf } from "../footprint.js";
@@ -29,11 +29,13 @@ const shortByItems = 4;
  * The evictions of its own shard that make room for a write, or its refusal. Those of other shards
  * are noted in the decision.
  * @param pages those of its items that it writes anew
+ * @param deleted the items that it removes; `none` for a key without one
  */
 export function roomFor(
   decision: Decision,
   items: readonly Stored[],
   pages: readonly NewItem[] = [],
+  deleted: readonly Handle[] = noItems,
 ): readonly EvictRecord[] | Refusal {
   if (items.length === 0) return [];
   const { state, namespace, last, now } = decision;
@@ -59,9 +61,15 @@ export function roomFor(
     if (present === none) growth.items++;
     else replaced.push(present);
   }
-  const demand: Demand = { growth, replaced, now };
+  for (const item of deleted) {
+    if (item === none) continue;
+    growth.bytes -= state.items.bytes(item);
+    growth.items--;
+    replaced.push(item);
+  }
+  const demand: Demand = { growth, replaced, now, mayExceedLimit: decision.mayExceedLimit };
   const tooMuch =
-    items.length > 1
+    items.length > 1 && !decision.mayExceedLimit
       ? exceedsBudget(namespace, { bytes: stored, items: items.length }, growth)
       : undefined;
   if (tooMuch !== undefined) return tooMuch;
@@ -70,7 +78,8 @@ export function roomFor(
   if (victims === "never") {
     const { name } = namespace.settings;
     if (!namespace.evicts) {
-      return refuse("OUT_OF_MEMORY", `namespace ${name} is full and has eviction=none`);
+      const full = refuse("OUT_OF_MEMORY", `namespace ${name} is full and has eviction=none`);
+      return { ...full, isEarly: mayHaveDeadItems(state, namespace) };
     }
     if (othersMayLeave(namespace))
       return wait(state, namespace, growth, "the namespace is over budget");
@@ -132,6 +141,15 @@ function exceedsBudget(namespace: Namespace, stored: Amount, growth: Amount): Re
   const most = isLimited ? `${budget.itemsMax} items and ${bytesMax} bytes` : `${bytesMax} bytes`;
   const text = `the operation writes ${stored.items} items totalling ${stored.bytes} bytes`;
   return refuse("OUT_OF_MEMORY", `${text}; the namespace's limit in this shard is ${most}`);
+}
+
+/** Whether invalidated items that count against its budget may still have to be freed. */
+function mayHaveDeadItems({ holders }: ShardState, { budget }: Namespace): boolean {
+  for (const { owner, stamps } of budget.members) {
+    const state = holders[owner]?.state;
+    if (state !== undefined && stamps.newest > state.sweptTo) return true;
+  }
+  return false;
 }
 
 /** Whether items of other shards can make room. */

@@ -8,6 +8,7 @@ import type { StepRequest } from "../../model/data-request.js";
 import { limits } from "../../model/limits.js";
 import type { Evaluation } from "../../model/shard-store.js";
 import type { StepProgram } from "../../model/step.js";
+import type { Handle } from "../eviction/item-access.js";
 import type { NewItem } from "../node-memory.js";
 import { pageItem, reusePageBuffers } from "../page-edits.js";
 import { type Decision, done } from "./decision.js";
@@ -72,11 +73,13 @@ function commit(decision: Decision, view: StepView, result: Uint8Array): Evaluat
   }
   view.demandRoomForTags(changes);
   const items: Stored[] = [];
+  const deleted: Handle[] = [];
   for (const item of changes) {
     const { key } = item;
     if (item.kind === "set") items.push({ key, item, replaced: state.find(namespace, key) });
+    else if (item.kind === "delete") deleted.push(state.find(namespace, key));
   }
-  const evictions = roomFor(decision, items, newPages);
+  const evictions = roomFor(decision, items, newPages, deleted);
   if ("kind" in evictions) return evictions;
   const { id } = namespace;
   const kept = dedupe && result.length <= limits.stepResultBytesMax ? result : undefined;

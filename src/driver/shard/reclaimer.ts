@@ -37,6 +37,8 @@ export type ReclaimerOptions = {
   readonly reclaim: (shard: ShardId, max: number) => number;
   /** Runs one maintenance step of the engine. Returns false when there is nothing to do. */
   readonly tidy: () => boolean;
+  /** Whether a write waits for the memory of dead items. Default: never. */
+  readonly isUrgent?: () => boolean;
   readonly clock: Clock;
   readonly timers: Timers;
 };
@@ -49,6 +51,7 @@ export class Reclaimer {
   #left = 0;
   #isResting = false;
   #isUntidy = false;
+  #isUrgent = false;
   #ticks = 0;
   /** Items that the present step has checked, and freed. */
   #looked = 0;
@@ -85,11 +88,12 @@ export class Reclaimer {
     const until = after(this.#options.clock.now(), stepMs);
     this.#looked = 0;
     this.#freed = 0;
+    this.#isUrgent = this.#options.isUrgent?.() === true;
     const shards = [...this.#options.shards()];
     for (let looks = 0; looks < looksMax && !this.#look(shards, until); looks++);
-    if (this.#left <= 0) return;
+    if (this.#left <= 0 && !this.#isUrgent) return;
     this.#isResting = true;
-    const lookedPerFreed = this.#looked / Math.max(1, this.#freed);
+    const lookedPerFreed = this.#isUrgent ? 1 : this.#looked / Math.max(1, this.#freed);
     const rest = Math.min(restMsMax, restMs * Math.max(1, lookedPerFreed) ** 2);
     this.#options.timers.after(rest, () => {
       this.#isResting = false;
@@ -101,13 +105,13 @@ export class Reclaimer {
   #look(shards: readonly ShardId[], until: Instant): boolean {
     const { clock, reclaim } = this.#options;
     const shard = shards[this.#next];
-    let isRich = shard !== undefined;
-    for (let items = 0; isRich && items < itemsPerLook; items += itemsPerGlance) {
-      const freed = shard === undefined ? 0 : reclaim(shard, itemsPerGlance);
+    let isRich = false;
+    for (let items = 0; shard !== undefined && items < itemsPerLook; items += itemsPerGlance) {
+      const freed = reclaim(shard, itemsPerGlance);
       this.#looked += itemsPerGlance;
       this.#freed += freed;
       isRich = freed >= itemsPerGlance * richShare;
-      if (clock.now() >= until) break;
+      if (clock.now() >= until || !(isRich || this.#isUrgent)) break;
     }
     if (isRich) this.#left = shards.length;
     else {

@@ -1,7 +1,7 @@
 // Writes that wait for eviction to free memory. They have changed nothing yet, so each is retried
 // like a new write, and a change of primary can simply reject them.
 
-import type { Instant } from "../../base/time.js";
+import { after, type Instant, longAgo } from "../../base/time.js";
 import type { CacheError } from "../../model/cache-error.js";
 import { WaitQueue } from "../../model/wait-queue.js";
 import { movedMeanwhile } from "./refusals.js";
@@ -9,6 +9,9 @@ import type { ShardCall } from "./shard-call.js";
 
 /** How many try again at once. If memory is short, each attempt may be in vain. */
 const retriesMax = 256;
+
+/** Milliseconds that a write waits for dead items. There may be none, but ever new invalidations. */
+const reclaimMs = 1000;
 
 type Waiting = {
   readonly call: ShardCall;
@@ -23,15 +26,29 @@ type Waiting = {
 export class RoomWaits {
   /** Grows whenever a write begins to wait. */
   begun = 0;
+  #reclaimsUntil: Instant = longAgo;
   readonly #waiting = new WaitQueue<Waiting>(({ bytes }) => bytes);
 
   get length(): number {
     return this.#waiting.length;
   }
 
-  /** Returns false if the queue is full. */
+  /** Whether a write has lately waited for dead items to be freed. */
+  needsReclaiming(now: Instant): boolean {
+    return now < this.#reclaimsUntil;
+  }
+
+  /** Returns false if the queue is full, or the write has waited long enough. */
   add(write: Waiting): boolean {
-    if (!this.#waiting.add(write)) return false;
+    let { call } = write;
+    if (write.error.code === "OUT_OF_MEMORY") {
+      const { now, deadline } = call;
+      const { reclaimedBy = after(now, Math.min(reclaimMs, (deadline - now) / 2)) } = call;
+      if (now >= reclaimedBy) return false;
+      this.#reclaimsUntil = after(now, reclaimMs / 10);
+      call = { ...call, reclaimedBy };
+    }
+    if (!this.#waiting.add({ ...write, call })) return false;
     this.begun++;
     return true;
   }

@@ -19,6 +19,8 @@ export type ShardCall = {
   readonly longDeadline?: Instant | undefined;
   /** How often it was restarted as a long operation. */
   readonly restarts?: number;
+  /** When it stops waiting for dead items to be freed; absent = it has not waited for that. */
+  readonly reclaimedBy?: Instant;
   readonly now: Instant;
   readonly respond: Respond;
   /** Whether the caller still waits. */

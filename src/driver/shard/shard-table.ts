@@ -35,6 +35,7 @@ import { LogMemory } from "../../replication/log-memory.js";
 import type { ReplicaReady } from "../../replication/ready.js";
 import type { RestoredCopy } from "../../replication/sealed-copy.js";
 import type { HotKeys } from "../hot-keys/hot-keys.js";
+import { MemoryDriver } from "../memory/memory-driver.js";
 import { Allowances } from "./allowances.js";
 import { type NamespaceNews, namespaceNews } from "./config-records.js";
 import { Evictor } from "./evictor.js";
@@ -96,6 +97,7 @@ export class ShardTable {
   readonly #contacts = new Contacts();
   readonly #loadWaiters = new LoadWaiters();
   readonly room: Evictor;
+  readonly memory: MemoryDriver;
   readonly longSteps: LongSteps;
   /** When to drop copies that the map no longer assigns to this process. */
   readonly #dropAt = new Map<ShardId, Instant>();
@@ -138,6 +140,7 @@ export class ShardTable {
       onDropped: (shard, items) => this.#reports.noteDroppedItems(shard, items),
     });
     this.room = new Evictor(options.engine, this.#drivers);
+    this.memory = new MemoryDriver(options, this.#drivers);
     this.longSteps = new LongSteps(options);
     this.#reports = new ReplicaReports(options);
     this.#logMemory = new LogMemory(options.memoryBytes);
@@ -145,6 +148,7 @@ export class ShardTable {
       shards: () => this.#drivers.keys(),
       reclaim: (shard, max) => this.#drivers.get(shard)?.replica.sweep(max) ?? 0,
       tidy: () => options.engine.tidy(),
+      isUrgent: () => this.room.waits.needsReclaiming(options.clock.now()),
       clock: options.clock,
       timers: options.timers,
     });
@@ -319,6 +323,7 @@ export class ShardTable {
     else this.#quietTicks++;
     this.#tickedAt = now;
     this.#frames.answerAll();
+    this.memory.tick(now, this.#state);
     this.#options.origins.tick(now);
     if (this.#options.origins.hasNews()) this.#options.onNews();
     if (this.#ticks++ % ticksPerAllowance === 0) this.#allow();

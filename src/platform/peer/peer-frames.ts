@@ -40,6 +40,7 @@ const kindNumbers: Readonly<Record<PeerMessageKind, cache.v1.PeerMessage.Kind>> 
   replication: Kind.REPLICATION,
   call: Kind.CALL,
   answer: Kind.ANSWER,
+  memory: Kind.MEMORY,
 };
 
 const kinds = new Map<number, PeerMessageKind>(

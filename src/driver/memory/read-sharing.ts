@@ -1,0 +1,45 @@
+// Sends a sample of this node's reads to the other replicas of their shards. Primaries then evict by
+// all reads, wherever they were answered, and a promoted backup knows which items are hot.
+
+import { type Instant, longAgo } from "../../base/time.js";
+import type { NodeId, ShardId } from "../../model/ids.js";
+import { copiesOf, type Shard } from "../../model/shard-map.js";
+import type { CacheEngine } from "../../model/shard-store.js";
+import type { MemoryMessage } from "./messages.js";
+
+/** Milliseconds between two samples. */
+const sampleMs = 50;
+
+export type ReadSharingOptions = {
+  readonly self: NodeId;
+  readonly engine: Pick<CacheEngine, "reads">;
+  readonly recordOf: (shard: ShardId) => Shard | undefined;
+  readonly send: (to: NodeId, message: MemoryMessage) => void;
+};
+
+export class ReadSharing {
+  readonly #options: ReadSharingOptions;
+  #sentAt: Instant = longAgo;
+
+  constructor(options: ReadSharingOptions) {
+    this.#options = options;
+  }
+
+  tick(now: Instant): void {
+    const { self, engine, recordOf, send } = this.#options;
+    if (engine.reads.isEmpty || now - this.#sentAt < sampleMs) return;
+    this.#sentAt = now;
+    const byNode = new Map<NodeId, { shard: ShardId; hashes: readonly number[] }[]>();
+    for (const [shard, hashes] of engine.reads.take()) {
+      const record = recordOf(shard);
+      // Read replicas in other regions are left out: they hardly ever choose victims.
+      for (const { node } of record === undefined ? [] : copiesOf(record)) {
+        if (node === self) continue;
+        const part = { shard, hashes };
+        if (byNode.get(node)?.push(part) === undefined) byNode.set(node, [part]);
+      }
+    }
+    // ⚑ reads-are-shared
+    for (const [node, shards] of byNode) send(node, { kind: "reads", shards });
+  }
+}
