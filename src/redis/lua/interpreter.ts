@@ -9,7 +9,7 @@ import { textOf } from "../types/args.js";
 import type { ScriptBudget } from "./budget.js";
 import { cutOffFractions, useDoublesOnly } from "./doubles.js";
 import { formatNumber } from "./number-format.js";
-import { tuneInterpreter } from "./tuning.js";
+import { type Table, tuneInterpreter } from "./tuning.js";
 
 /** A state of the interpreter; its content is the interpreter's own. */
 export type LuaState = { readonly brand: "lua" };
@@ -92,7 +92,7 @@ type Strings = {
 /** How an instruction fails. */
 type Errors = { luaG_runerror(state: LuaState, text: Uint8Array): never };
 /** How every assignment reaches a table. */
-type Tables = { luaH_setfrom(state: LuaState, table: object, key: object, value: object): void };
+type Tables = { luaH_setfrom(state: LuaState, table: Table, key: object, value: object): void };
 
 /** Instructions are counted in portions of this size. */
 const portion = 100;
@@ -106,8 +106,6 @@ const instructionsPerFraction = 20;
 
 /** Of the script that runs now. */
 let budget: ScriptBudget | undefined;
-/** Tables that all scripts share, and none may change. */
-const sealed = new WeakSet<object>();
 
 /** Counts a string that is made or copied. */
 export function spend(bytes: number): void {
@@ -167,7 +165,7 @@ function load(): { readonly lua: Lua; readonly lauxlib: Auxiliary; readonly lual
   const { luaH_setfrom: assign } = tables;
   const { luaG_runerror: raise } = require("fengari/src/ldebug.js") as Errors;
   tables.luaH_setfrom = (state, table, key, value) => {
-    if (sealed.has(table)) raise(state, utf8("Attempt to modify a readonly table"));
+    if (table.isSealed) raise(state, utf8("Attempt to modify a readonly table"));
     assign(state, table, key, value);
   };
   const loaded = require("fengari");
@@ -209,9 +207,7 @@ export const { lua, lauxlib, lualib } = load();
 
 /** Whether the table at an index of the stack refuses every change, even by `rawset`. */
 export function setSealed(state: LuaState, index: number, isSealed: boolean): void {
-  const table = lua.lua_topointer(state, index);
-  if (isSealed) sealed.add(table);
-  else sealed.delete(table);
+  (lua.lua_topointer(state, index) as Table).isSealed = isSealed;
 }
 
 /**

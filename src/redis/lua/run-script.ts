@@ -28,6 +28,7 @@ import { headOf } from "./shebang.js";
 import { format } from "./string-format.js";
 import { searchFunctions } from "./string-library.js";
 import { structFunctions } from "./struct-library.js";
+import { clearStaleSlots } from "./tuning.js";
 import { pushReply, pushTable, replyAt, type ScriptMode, textAt } from "./values.js";
 
 export type Script = {
@@ -184,6 +185,7 @@ export function runScript(script: Script, world: ScriptWorld): Reply {
   } finally {
     run = noRun;
     if (interpreter !== undefined) lua.lua_settop(state, 2);
+    clearStaleSlots(state);
   }
 }
 

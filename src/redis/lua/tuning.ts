@@ -1,16 +1,87 @@
-// Replaces the interpreter's functions that call into V8's runtime for every table element or
-// stack slot. Behaviour is unchanged. Hot path: bench:mix.
+// Replaces the interpreter's slowest functions: those that shrink its stack with `delete`, which
+// calls into V8's runtime, and its tables, which each allocate two Maps. Behaviour is unchanged.
+// Hot path: bench:mix.
 
-type State = { top: number; stack: unknown[] };
-type Calls = { adjust_top(state: State, top: number): void };
+type Value = { type: number; value: unknown; setfrom(other: Value): void; setnilvalue(): void };
+type Frame = {
+  func: Value;
+  funcOff: number;
+  top: number;
+  nresults: number;
+  callstatus: number;
+  previous: Frame;
+  next: Frame | null;
+};
+type State = {
+  top: number;
+  stack: (Value | undefined)[];
+  ci: Frame;
+  l_G: { id_counter: number };
+};
+type Calls = {
+  adjust_top(state: State, top: number): void;
+  luaD_call(state: State, at: number, results: number): void;
+  luaD_checkstack(state: State, slots: number): void;
+  luaD_precall(state: State, at: number, results: number): boolean;
+  luaD_poscall(state: State, frame: Frame, first: number, count: number): boolean;
+};
 type Tables = {
+  readonly Table: { readonly prototype: object };
   luaH_new(state: State): object;
   luaH_setint(table: object, at: number, value: unknown): void;
+  luaH_setfrom(state: State, table: object, key: unknown, value: unknown): void;
+  invalidateTMcache(table: object): void;
 };
 type Api = {
   lua_topointer(state: State, index: number): object;
   lua_rawseti(state: State, index: number, at: number): void;
+  lua_rawset(state: State, index: number): void;
 };
+type Modules = {
+  readonly Value: new (type: number, value: unknown) => Value;
+  readonly nil: number;
+  readonly nativeFunction: number;
+  readonly pushFrame: (state: State) => Frame;
+};
+
+/** A caller that takes any number of results. */
+const allResults = -1;
+/** The stack slots that every native function may use. */
+const nativeSlots = 20;
+
+/** The entries of a table by key: those of a list in an array, all others in a Map. */
+class Entries {
+  size = 0;
+  /** The keys from 1 to its length are nowhere else. */
+  readonly list: unknown[] = [];
+  others: Map<unknown, unknown> | undefined = undefined;
+
+  get(key: unknown): unknown {
+    return this.#isListed(key) ? this.list[key - 1] : this.others?.get(key);
+  }
+
+  /** The interpreter sets only keys that are absent. */
+  set(key: unknown, entry: unknown): void {
+    this.size++;
+    if (this.#isListed(key)) this.list[key - 1] = entry;
+    else if (key === this.list.length + 1) this.list.push(entry);
+    else {
+      this.others ??= new Map();
+      this.others.set(key, entry);
+    }
+  }
+
+  /** It deletes only keys that are present. */
+  delete(key: unknown): void {
+    this.size--;
+    if (this.#isListed(key)) this.list[key - 1] = undefined;
+    else this.others?.delete(key);
+  }
+
+  #isListed(key: unknown): key is number {
+    return typeof key === "number" && (key | 0) === key && key > 0 && key <= this.list.length;
+  }
+}
 
 /** The removed keys of a table, for `next`. Each insertion clears them, and Map.clear is slow. */
 class RemovedKeys {
@@ -30,25 +101,118 @@ class RemovedKeys {
   }
 }
 
+/** It has the fields that the interpreter expects of its own tables, and `isSealed`. */
+export class Table {
+  readonly id: number;
+  readonly strong = new Entries();
+  readonly dead_strong = new RemovedKeys();
+  dead_weak: unknown = undefined;
+  f: unknown = undefined;
+  l: unknown = undefined;
+  metatable: unknown = null;
+  flags = ~0;
+  /** Whether it refuses every change, even by `rawset`. */
+  isSealed = false;
+
+  constructor(id: number) {
+    this.id = id;
+  }
+
+  /** True only if it has no keys but whole numbers. */
+  get isList(): boolean {
+    return this.strong.others === undefined;
+  }
+}
+
+/** Slots above the stack's top keep their values for reuse, up to here. */
+let staleEnd = 0;
+
+/** Releases the values above the stack's top, which may be large. Call it after each script. */
+export function clearStaleSlots(state: object): void {
+  const { stack, top } = state as State;
+  for (let at = Math.min(staleEnd, stack.length) - 1; at >= top; at--) stack[at] = undefined;
+  staleEnd = 0;
+}
+
+function lowerTop(state: State, top: number): void {
+  if (state.top > staleEnd) staleEnd = state.top;
+  state.top = top;
+}
+
 /** Must run before the interpreter's libraries are loaded, which keep the functions they find. */
 export function tuneInterpreter(require: NodeJS.Require): void {
   const tables = require("fengari/src/ltable.js") as Tables;
-  const { luaH_new: create } = tables;
-  tables.luaH_new = (state) => {
-    const table = create(state) as { dead_strong: unknown };
-    table.dead_strong = new RemovedKeys();
-    return table;
-  };
-  // The originals of these two use `delete` on an array.
-  const calls = require("fengari/src/ldo.js") as Calls;
-  const { adjust_top: fill } = calls;
-  calls.adjust_top = (state, top) => {
-    if (state.top < top) fill(state, top);
-    while (state.top > top) state.stack[--state.top] = undefined;
-  };
+  Object.setPrototypeOf(Table.prototype, tables.Table.prototype);
+  tables.luaH_new = (state) => new Table(state.l_G.id_counter++);
+  const types = require("fengari/src/defs.js").constant_types;
+  tuneCalls(require("fengari/src/ldo.js"), {
+    Value: require("fengari/src/lobject.js").TValue,
+    nil: types.LUA_TNIL,
+    nativeFunction: types.LUA_TLCF,
+    pushFrame: require("fengari/src/lstate.js").luaE_extendCI,
+  });
   const api = require("fengari/src/lapi.js") as Api;
   api.lua_rawseti = (state, index, at) => {
     tables.luaH_setint(api.lua_topointer(state, index), at, state.stack[state.top - 1]);
-    state.stack[--state.top] = undefined;
+    lowerTop(state, state.top - 1);
+  };
+  api.lua_rawset = (state, index) => {
+    const table = api.lua_topointer(state, index);
+    tables.luaH_setfrom(state, table, state.stack[state.top - 2], state.stack[state.top - 1]);
+    tables.invalidateTMcache(table);
+    lowerTop(state, state.top - 2);
+  };
+}
+
+/** These versions ignore call and return hooks, which scripts cannot set. */
+function tuneCalls(calls: Calls, { Value, nil, nativeFunction, pushFrame }: Modules): void {
+  const { luaD_precall: beginCall, luaD_call: call, luaD_checkstack: reserve } = calls;
+
+  // No closure refers to a slot above the top: closing an upvalue gives its slot a new object.
+  const setTop = (state: State, top: number): void => {
+    const { stack } = state;
+    for (let at = state.top; at < top; at++) {
+      const stale = stack[at];
+      if (stale === undefined) stack[at] = new Value(nil, null);
+      else stale.setnilvalue();
+    }
+    lowerTop(state, top);
+  };
+
+  const endCall = (state: State, frame: Frame, first: number, count: number): boolean => {
+    const { stack } = state;
+    const { funcOff: to, nresults, previous } = frame;
+    const wanted = nresults === allResults ? count : nresults;
+    const moved = Math.min(wanted, count);
+    for (let i = 0; i < moved; i++) (stack[to + i] as Value).setfrom(stack[first + i] as Value);
+    state.ci = previous;
+    previous.next = null;
+    lowerTop(state, to + moved);
+    if (moved < wanted) setTop(state, to + wanted);
+    return nresults !== allResults;
+  };
+
+  /** False = the value at this slot is no native function. */
+  const callNative = (state: State, at: number, results: number): boolean => {
+    const callee = state.stack[at] as Value;
+    if (callee.type !== nativeFunction) return false;
+    reserve(state, nativeSlots);
+    const frame = pushFrame(state);
+    frame.func = callee;
+    frame.funcOff = at;
+    frame.top = state.top + nativeSlots;
+    frame.nresults = results;
+    frame.callstatus = 0;
+    const count = (callee.value as (state: State) => number)(state);
+    endCall(state, frame, state.top - count, count);
+    return true;
+  };
+
+  calls.adjust_top = setTop;
+  calls.luaD_poscall = endCall;
+  calls.luaD_precall = (state, at, results) =>
+    callNative(state, at, results) || beginCall(state, at, results);
+  calls.luaD_call = (state, at, results) => {
+    if (!callNative(state, at, results)) call(state, at, results);
   };
 }
