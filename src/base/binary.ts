@@ -380,10 +380,15 @@ export class Reader {
     return texts.in(this.#bytes, start, length);
   }
 
-  list<T>(read: (reader: Reader) => T): T[] {
+  /** The length of a list, whose elements take at least one byte each. */
+  count(): number {
     const count = this.varint();
-    if (count > this.remaining)
-      throw new DecodeError(`list of ${count} in ${this.remaining} bytes`);
+    if (count <= this.remaining) return count;
+    throw new DecodeError(`list of ${count} in ${this.remaining} bytes`);
+  }
+
+  list<T>(read: (reader: Reader) => T): T[] {
+    const count = this.count();
     const values: T[] = [];
     for (let i = 0; i < count; i++) values.push(read(this));
     return values;

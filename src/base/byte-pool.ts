@@ -7,6 +7,8 @@ const slabBytes = 16 * 1024;
 const pooledBytesMax = slabBytes / 4;
 /** Up to this many bytes, a loop copies faster than the platform. */
 const loopBytesMax = 48;
+/** The same if all of the source is copied, which needs no view. */
+const wholeLoopBytesMax = 12;
 
 let slab = new ArrayBuffer(0);
 let used = slabBytes;
@@ -38,7 +40,8 @@ export function copyBytes(
   end = source.length,
 ): void {
   const length = end - start;
-  if (length <= loopBytesMax) {
+  const isWhole = length === source.length;
+  if (length <= (isWhole ? wholeLoopBytesMax : loopBytesMax)) {
     for (let i = 0; i < length; i++) target[at + i] = source[start + i] as number;
-  } else target.set(length === source.length ? source : source.subarray(start, end), at);
+  } else target.set(isWhole ? source : source.subarray(start, end), at);
 }

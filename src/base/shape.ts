@@ -4,7 +4,8 @@
 //   const move = struct({ shard: counter<ShardId>(), from: text(), eager: since(2, flag, false) });
 //   type Move = ValueOf<typeof move>;
 //
-// Hot paths encode by hand, and are tested against their description.
+// Hot paths encode by hand, and are tested against their description. Combinators take the methods
+// of their parts once: looking them up in every call would keep V8 from inlining them.
 
 import { assert } from "./assert.js";
 import { DecodeError, Reader, Writer } from "./binary.js";
@@ -138,7 +139,8 @@ export function sized<T extends { readonly length: number }>(
     length >= min && length <= max ? undefined : `has length ${length}, not ${min} to ${max}`;
   // The elements of a list check themselves when they are read.
   const { read } = checked({ ...shape, wrong });
-  return { ...shape, read, wrong: (value) => wrong(value) ?? shape.wrong?.(value) };
+  const { wrong: wrongInside } = shape;
+  return { ...shape, read, wrong: (value) => wrong(value) ?? wrongInside?.(value) };
 }
 
 /** One of several words, as one byte: its position in the list. Append new words. */
@@ -158,33 +160,37 @@ export function word<const W extends string>(words: readonly W[]): Shape<W> {
   };
 }
 
-export function optional<T>(shape: Shape<T>): Shape<T | undefined> {
+export function optional<T>({ write, read, wrong }: Shape<T>): Shape<T | undefined> {
   return {
-    write: (writer, value) => writer.optional(value, shape.write),
-    read: (reader) => reader.optional(shape.read),
-    wrong: (value) => (value === undefined ? undefined : shape.wrong?.(value)),
+    write(writer, value) {
+      writer.bool(value !== undefined);
+      if (value !== undefined) write(writer, value);
+    },
+    read: (reader) => (reader.bool() ? read(reader) : undefined),
+    wrong: (value) => (value === undefined ? undefined : wrong?.(value)),
   };
 }
 
 /** A field that objects may omit. It is then encoded as `absent`. */
 export function lackable<T>(shape: Shape<T>, absent: T): Lackable<T> {
+  const { write, wrong } = shape;
   return {
     ...shape,
     lackable: true,
-    write: (writer, value) => shape.write(writer, value ?? absent),
-    wrong: (value) => shape.wrong?.(value ?? absent),
+    write: (writer, value) => write(writer, value ?? absent),
+    wrong: (value) => wrong?.(value ?? absent),
   };
 }
 
 /** A value that is encoded as another type. */
 export function sentAs<T, Sent>(
-  shape: Shape<Sent>,
+  { write, read, wrong }: Shape<Sent>,
   { to, from }: { to(value: T): Sent; from(sent: Sent): T },
 ): Shape<T> {
   return {
-    write: (writer, value) => shape.write(writer, to(value)),
-    read: (reader) => from(shape.read(reader)),
-    wrong: (value) => shape.wrong?.(to(value)),
+    write: (writer, value) => write(writer, to(value)),
+    read: (reader) => from(read(reader)),
+    wrong: (value) => wrong?.(to(value)),
   };
 }
 
@@ -220,14 +226,21 @@ export function pair<K, V>(key: Shape<K>, value: Shape<V>): Shape<readonly [K, V
   };
 }
 
-export function list<T>(shape: Shape<T>): Shape<readonly T[]> {
+export function list<T>({ write, read, wrong }: Shape<T>): Shape<readonly T[]> {
   return {
-    write: (writer, values) => writer.list(values, shape.write),
-    read: (reader) => reader.list(shape.read),
+    write(writer, values) {
+      writer.varint(values.length);
+      for (let at = 0; at < values.length; at++) write(writer, values[at] as T);
+    },
+    read(reader) {
+      const values: T[] = [];
+      for (let left = reader.count(); left > 0; left--) values.push(read(reader));
+      return values;
+    },
     wrong(values) {
-      for (let at = 0; at < values.length; at++) {
-        const wrong = shape.wrong?.(values[at] as T);
-        if (wrong !== undefined) return `[${at}] ${wrong}`;
+      for (let at = 0; wrong !== undefined && at < values.length; at++) {
+        const why = wrong(values[at] as T);
+        if (why !== undefined) return `[${at}] ${why}`;
       }
       return undefined;
     },
@@ -236,12 +249,13 @@ export function list<T>(shape: Shape<T>): Shape<readonly T[]> {
 
 /** A field that a cluster version introduced. For older bytes, `before` is used. */
 export function since<T>(version: number, shape: Shape<T>, before: T): Shape<T> {
+  const { write, read } = shape;
   return {
     ...shape,
     write(writer, value) {
-      if (writer.version >= version) shape.write(writer, value);
+      if (writer.version >= version) write(writer, value);
     },
-    read: (reader) => (reader.version >= version ? shape.read(reader) : before),
+    read: (reader) => (reader.version >= version ? read(reader) : before),
   };
 }
 
@@ -290,17 +304,24 @@ export function useShapeCompiler(given: ShapeCompiler): void {
   compiler = given;
 }
 
-/** Returns a getter for the codec, which switches to the compiled one once it is used often. */
-function tiered<Codec>(
+/**
+ * A codec that switches to the compiled one once it is used often. All have the same layout, so
+ * that looking up a method stays cheap.
+ */
+function tiered<Codec extends object>(
   loops: Codec,
   compile: (by: ShapeCompiler) => Codec | undefined,
-): () => Codec {
-  let codec = loops;
+): Codec {
   let left = usesBeforeCompiling;
-  return () => {
-    if (left > 0 && compiler !== undefined && --left === 0) codec = compile(compiler) ?? loops;
-    return codec;
-  };
+  const counting = Object.entries(loops).map(([name, method]) => [
+    name,
+    (...args: unknown[]): unknown => {
+      if (compiler !== undefined && --left === 0) Object.assign(codec, compile(compiler) ?? loops);
+      return method(...args);
+    },
+  ]);
+  const codec = Object.fromEntries(counting) as Codec;
+  return codec;
 }
 
 function wrongField(rows: readonly FieldRow[], values: FieldValues): string | undefined {
@@ -333,10 +354,10 @@ export function struct<const F extends Fields>(
   const codec = tiered(loops, (by) => by.struct(rows));
   return {
     fields,
-    write: (writer, value) => codec().write(writer, value),
-    read: (reader) => codec().read(reader) as StructOf<F>,
-    readInto: (reader, value) => codec().readInto(reader, value as FieldValues) as StructOf<F>,
-    wrong: (value) => codec().wrong(value),
+    write: (writer, value) => codec.write(writer, value),
+    read: (reader) => codec.read(reader) as StructOf<F>,
+    readInto: (reader, value) => codec.readInto(reader, value as FieldValues) as StructOf<F>,
+    wrong: (value) => codec.wrong(value),
   };
 }
 
@@ -405,11 +426,11 @@ export function sparse<const F extends RareFields>(fields: F): Sparse<StructOf<F
     Object.fromEntries(rows.map((row) => [row.name, row.usual])),
   ) as Values;
   const codec = tiered(sparseLoops(rows), (by) => by.sparse(rows));
-  const bitsOf = (value: Values): number => codec().bitsOf(value);
+  const bitsOf = (value: Values): number => codec.bitsOf(value);
   const readInto = (reader: Reader, value: object): Values => {
     const bits = reader.u8();
     if ((bits & ~validBits) !== 0) throw new DecodeError(`invalid field flags ${bits}`);
-    return codec().readInto(reader, value as FieldValues, bits) as Values;
+    return codec.readInto(reader, value as FieldValues, bits) as Values;
   };
   return {
     usual,
@@ -435,9 +456,9 @@ export function sparse<const F extends RareFields>(fields: F): Sparse<StructOf<F
     write(writer, value) {
       const bits = bitsOf(value);
       writer.u8(bits);
-      if (bits !== 0) codec().write(writer, value, bits);
+      if (bits !== 0) codec.write(writer, value, bits);
     },
-    wrong: (value) => codec().wrong(value),
+    wrong: (value) => codec.wrong(value),
   };
 }
 
@@ -483,16 +504,18 @@ export function joined<A extends object, B extends object>(
   head: Struct<A>,
   rest: Struct<B>,
 ): Struct<Joined<A, B>> {
+  const { write: writeHead, readInto: readHead, wrong: wrongHead } = head;
+  const { write: writeRest, readInto: readRest, wrong: wrongRest } = rest;
   const readInto = (reader: Reader, value: object) =>
-    rest.readInto(reader, head.readInto(reader, value)) as unknown as Joined<A, B>;
+    readRest(reader, readHead(reader, value)) as unknown as Joined<A, B>;
   return {
     write(writer, value) {
-      head.write(writer, value as unknown as A);
-      rest.write(writer, value as unknown as B);
+      writeHead(writer, value as unknown as A);
+      writeRest(writer, value as unknown as B);
     },
     read: (reader) => readInto(reader, {}),
     readInto,
-    wrong: (value) => head.wrong?.(value as unknown as A) ?? rest.wrong?.(value as unknown as B),
+    wrong: (value) => wrongHead?.(value as unknown as A) ?? wrongRest?.(value as unknown as B),
   };
 }
 
@@ -536,7 +559,9 @@ export type Union<T> = Struct<T> & {
  */
 export function union<const V extends Variants>(variants: V, first = 0): Union<UnionOf<V>> {
   const kinds = Object.keys(variants);
-  const shapes = Object.values(variants) as (Struct<object> & { readonly since?: number })[];
+  const shapes = (Object.values(variants) as (Struct<object> & { readonly since?: number })[]).map(
+    ({ write, readInto, wrong, since }) => ({ write, readInto, wrong, since }),
+  );
   const since = (at: number): number => shapes[at]?.since ?? 1;
   const readInto = (reader: Reader, value: object): UnionOf<V> => {
     const tag = reader.u8();
@@ -562,12 +587,13 @@ export function union<const V extends Variants>(variants: V, first = 0): Union<U
 
 /** A shape whose check also applies to received values. */
 function checked<T>(shape: Shape<T> & { wrong(value: T): string | undefined }): Shape<T> {
+  const { read, wrong } = shape;
   return {
     ...shape,
     read(reader) {
-      const value = shape.read(reader);
-      const wrong = shape.wrong(value);
-      if (wrong !== undefined) throw new DecodeError(`a value ${wrong}`);
+      const value = read(reader);
+      const why = wrong(value);
+      if (why !== undefined) throw new DecodeError(`a value ${why}`);
       return value;
     },
   };
@@ -588,14 +614,14 @@ export type Message<T> = {
  * @param version the cluster version whose fields it has
  */
 export function message<T>(
-  shape: Shape<T>,
+  { write, read }: Shape<T>,
   format?: { readonly what: string; readonly format: number },
   version = 1,
 ): Message<T> {
   const written = (value: T, room = 256): Writer => {
     const writer = new Writer(room).at(version);
     if (format !== undefined) writer.u8(format.format);
-    shape.write(writer, value);
+    write(writer, value);
     return writer;
   };
   return {
@@ -606,7 +632,7 @@ export function message<T>(
       if (format !== undefined && reader.u8() !== format.format) {
         throw new DecodeError(`${format.what} of another format`);
       }
-      const value = shape.read(reader);
+      const value = read(reader);
       reader.end();
       return value;
     },

@@ -20,6 +20,7 @@ const lf = 0x0a;
 const lineEnd = cr | (lf << 8);
 /** The most bytes around a string. */
 const bulkEnvelopeBytes = 16;
+const shortTextMax = 64;
 const noBytes = new Uint8Array(0);
 /** "+OK\r" as a word. */
 const okWord = 0x0d4b4f2b;
@@ -32,6 +33,7 @@ export class ReplyWriter {
   readonly #bytesMax: number;
   #bytes: Uint8Array = noBytes;
   #view: DataView = emptyView;
+  #buffer: ArrayBufferLike = noBytes.buffer;
   #start = 0;
   #end = 0;
 
@@ -47,7 +49,7 @@ export class ReplyWriter {
 
   /** Everything written since the last call. The bytes are not changed any more. */
   take(): Uint8Array {
-    const taken = this.#bytes.subarray(this.#start, this.#end);
+    const taken = new Uint8Array(this.#buffer, this.#start, this.length);
     this.#start = this.#end;
     return taken;
   }
@@ -77,7 +79,8 @@ export class ReplyWriter {
   }
 
   integer(value: number | bigint): void {
-    if (typeof value === "number" && value === (value & 0x3fff_ffff)) this.#head(0x3a, value);
+    const number = Number(value);
+    if (number === (number & 0x3fff_ffff)) this.#head(0x3a, number);
     else this.#line(0x3a, String(value));
   }
 
@@ -86,6 +89,22 @@ export class ReplyWriter {
     this.#head(0x24, length, length);
     copyBytes(this.#bytes, this.#end, source, start, start + length);
     this.#endLine(this.#end + length);
+  }
+
+  /** Short ASCII text needs no encoded copy. */
+  #bulkText(text: string): void {
+    const { length } = text;
+    let isAscii = length <= shortTextMax;
+    for (let i = 0; i < length && isAscii; i++) isAscii = text.charCodeAt(i) < 0x80;
+    if (!isAscii) {
+      this.bulk(utf8(text));
+      return;
+    }
+    this.#head(0x24, length, length);
+    const bytes = this.#bytes;
+    const at = this.#end;
+    for (let i = 0; i < length; i++) bytes[at + i] = text.charCodeAt(i);
+    this.#endLine(at + length);
   }
 
   /** The same for a string in a view. */
@@ -118,7 +137,7 @@ export class ReplyWriter {
     if (value === null) this.null();
     else if (value === ok) this.ok();
     else if (typeof value === "number" || typeof value === "bigint") this.integer(value);
-    else if (typeof value === "string") this.bulk(utf8(value));
+    else if (typeof value === "string") this.#bulkText(value);
     else if (value instanceof Uint8Array) this.bulk(value);
     else if (isList(value)) this.#list(0x2a, value);
     else this.#rare(value);
@@ -129,6 +148,9 @@ export class ReplyWriter {
   ): void {
     const isThird = this.version === 3;
     switch (value.kind) {
+      case "encoded":
+        this.#raw(value.bytes);
+        return;
       case "status":
         this.#line(0x2b, oneLine(value.text));
         return;
@@ -154,7 +176,7 @@ export class ReplyWriter {
         return;
       case "double":
         if (isThird) this.#line(0x2c, doubleText(value.value));
-        else this.bulk(utf8(doubleText(value.value)));
+        else this.#bulkText(doubleText(value.value));
         return;
       case "boolean":
         if (isThird) this.#line(0x23, value.value ? "t" : "f");
@@ -166,9 +188,6 @@ export class ReplyWriter {
         return;
       case "no-list":
         this.#raw(noLists[this.version]);
-        return;
-      case "encoded":
-        this.#raw(value.bytes);
         return;
     }
   }
@@ -223,6 +242,7 @@ export class ReplyWriter {
     const next = new Uint8Array(Math.max(pieceBytes, wanted));
     next.set(this.#bytes.subarray(this.#start, this.#end));
     this.#bytes = next;
+    this.#buffer = next.buffer;
     this.#view = viewOf(next);
     this.#start = 0;
     this.#end = length;

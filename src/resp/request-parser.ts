@@ -194,8 +194,14 @@ export class RequestParser {
 
   /** Views of all words. */
   words(): Uint8Array[] {
+    // The constructor is twice as fast as `subarray`.
+    const { buffer, byteOffset } = this.bytes;
+    const { starts, ends, count } = this;
     const words: Uint8Array[] = [];
-    for (let i = 0; i < this.count; i++) words.push(this.word(i));
+    for (let i = 0; i < count; i++) {
+      const start = starts[i] ?? 0;
+      words.push(new Uint8Array(buffer, byteOffset + start, (ends[i] ?? 0) - start));
+    }
     return words;
   }
 
