@@ -12,6 +12,8 @@ const sparePart = 1 / 16;
 export const pieceMax = 32 * 1024;
 /** Pieces that are kept for reuse. New ones cause collections of the whole heap. */
 const sparePiecesMax = 16;
+/** Larger pieces that are kept for reuse may take this part of the limit for spare records. */
+const largePart = 1 / 8;
 
 /** Counts the bytes of the logs that share it. */
 export class LogMemory {
@@ -20,6 +22,9 @@ export class LogMemory {
   #logs = 0;
   #bytes = 0;
   readonly #free: DataView[] = [];
+  /** Oldest first. */
+  readonly #freeLarge: DataView[] = [];
+  #freeLargeBytes = 0;
 
   /** @param memoryBytes the node's memory for items; default: the largest node's */
   constructor(memoryBytes = Number.POSITIVE_INFINITY) {
@@ -47,15 +52,34 @@ export class LogMemory {
     this.#logs += change;
   }
 
-  /** Memory for records, with any contents. */
+  /** At least so many bytes for records, with any contents. */
   piece(bytes: number): DataView {
+    if (bytes > pieceMax) return this.#largePiece(bytes);
     const free = bytes === pieceMax ? this.#free.pop() : undefined;
     return free ?? new DataView(new ArrayBuffer(bytes));
   }
 
   /** Takes back a piece that nothing refers to. */
   giveBack(piece: DataView): void {
-    if (this.#free.length < sparePiecesMax && piece.byteLength === pieceMax) this.#free.push(piece);
+    const bytes = piece.byteLength;
+    if (bytes === pieceMax && this.#free.length < sparePiecesMax) this.#free.push(piece);
+    if (bytes <= pieceMax) return;
+    this.#freeLarge.push(piece);
+    this.#freeLargeBytes += bytes;
+    while (this.#freeLargeBytes > this.#spareMax * largePart) {
+      this.#freeLargeBytes -= this.#freeLarge.shift()?.byteLength ?? 0;
+    }
+  }
+
+  /** Sizes are rounded up by at most a sixteenth, so that similar records use the same pieces. */
+  #largePiece(least: number): DataView {
+    const step = 2 ** (27 - Math.clz32(least));
+    const bytes = Math.ceil(least / step) * step;
+    const at = this.#freeLarge.findIndex(({ byteLength }) => byteLength === bytes);
+    const [free] = at < 0 ? [] : this.#freeLarge.splice(at, 1);
+    if (free === undefined) return new DataView(new ArrayBuffer(bytes));
+    this.#freeLargeBytes -= bytes;
+    return free;
   }
 
   hold(change: number): void {

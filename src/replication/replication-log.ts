@@ -362,8 +362,8 @@ export class ReplicationLog {
   /** Begins a new piece of memory, of at least `room` bytes. */
   #begin(room: number): Piece {
     const usual = Math.min(pieceMax, this.#held, this.#memory.spareShare / piecesPerShare);
-    const size = Math.max(room, pieceMin, Math.floor(usual));
-    const view = this.#memory.piece(size);
+    const view = this.#memory.piece(Math.max(room, pieceMin, Math.floor(usual)));
+    const size = view.byteLength;
     const piece = { view, bytes: bytesIn(view, 0, size), first: this.#end, isLent: false };
     this.#origin = (this.#firstPiece + this.#pieces.length) * pieceMax;
     this.#pieces.push(piece);
