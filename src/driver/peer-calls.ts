@@ -64,6 +64,7 @@ const methods = [
   "data-4",
   "ordered",
   "redis-activity",
+  "links",
 ] as const;
 export type CallMethod = (typeof methods)[number];
 

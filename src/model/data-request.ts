@@ -131,6 +131,9 @@ export const readMode = optional(word<ReadMode>(["linearizable", "session", "bou
 /** The last fields of most writes. */
 const asWritten = { writeConcern, identity: optional(identity) };
 
+/** Whether an invalidation is withheld from linked clusters. */
+const local = lackable(since(4, optional(flag), undefined), undefined);
+
 /** A request that one shard answers. */
 export const dataRequest = union({
   get: struct({
@@ -169,6 +172,7 @@ export const dataRequest = union({
     ...item,
     /** Whether the item may still be served as stale, within its grace. */
     soft: lackable(flag, false),
+    local,
   }),
   touch: struct({ ...item, ttl, ...asWritten }),
   increment: struct({
@@ -191,6 +195,7 @@ export const dataRequest = union({
     wait: word(["PRIMARY", "IN_SYNC"]),
     /** Whether the items may still be served as stale, within their grace. */
     soft: lackable(flag, false),
+    local,
   }),
   /**
    * A read whose caller can load the value, or accepts a stale one. Only the primary answers it,
@@ -221,6 +226,8 @@ export const dataRequest = union({
     tags: list(text()),
     graceMs: optional(counter()),
     ...asWritten,
+    /** Whether it completes a write-through, which linked clusters must learn of. */
+    isWrite: lackable(since(4, optional(flag), undefined), undefined),
   }),
   /**
    * Runs a program on the items of one slot, in one turn of the shard's primary (PROTOCOL §16).

@@ -2,9 +2,9 @@
 // cost more than the work itself. Invalidations are idempotent, so failed parts are retried.
 
 import {
+  bits8,
   bytes,
   counter,
-  flag,
   list,
   message,
   sentAs,
@@ -36,7 +36,8 @@ const servedShare = 0.9;
 const sentParts = struct({
   namespace: text(),
   tags: list(text()),
-  soft: flag,
+  /** Bit 0 = soft. Bit 1 = local, which is set only from cluster version 4. */
+  flags: bits8,
   wait: word(["PRIMARY", "IN_SYNC"]),
   parts: list(struct({ epoch: counter<Epoch>(), slots: slotRange })),
 });
@@ -44,14 +45,22 @@ const sentParts = struct({
 export const invalidateQuestion = message(
   sentAs<readonly Part[], ValueOf<typeof sentParts>>(sentParts, {
     to(parts) {
-      const { namespace = "", tags = [], soft = false, wait = "PRIMARY" } = parts[0]?.request ?? {};
+      const {
+        namespace = "",
+        tags = [],
+        soft = false,
+        wait = "PRIMARY",
+        local,
+      } = parts[0]?.request ?? {};
       const own = parts.map(({ epoch, request }) => ({ epoch, slots: request.slots }));
-      return { namespace, tags, soft, wait, parts: own };
+      return { namespace, tags, flags: (soft ? 1 : 0) | (local ? 2 : 0), wait, parts: own };
     },
-    from: ({ parts, ...shared }) =>
-      parts.map(({ epoch, slots }) => {
+    from({ parts, flags, ...fields }) {
+      const shared = { ...fields, soft: (flags & 1) !== 0, ...(flags & 2 ? { local: true } : {}) };
+      return parts.map(({ epoch, slots }) => {
         return { epoch, request: { kind: "invalidate", ...shared, slots } };
-      }),
+      });
+    },
   }),
 );
 

@@ -36,6 +36,8 @@ export type Invalidation = {
    * caller's region, or all copies and near caches.
    */
   readonly wait: "PRIMARY" | "IN_SYNC" | "REGION" | "ALL";
+  /** Whether it is withheld from linked clusters, and does not wait for them. */
+  readonly local?: boolean;
   /** The caller's region, if it has said so. Default: that of this node. */
   readonly region?: string;
   readonly deadline: Instant;
@@ -146,7 +148,13 @@ export class InvalidationService {
     const options = { deadline, mayForward: true, epoch: 0 };
     for (const named of keys) {
       const key = this.#slots.stored(namespace, named);
-      const request = { kind: "delete", namespace, key, soft } as const;
+      const request = {
+        kind: "delete",
+        namespace,
+        key,
+        soft,
+        ...this.#scope(invalidation),
+      } as const;
       this.#cache.execute(request, options, (executed) => heard(request, executed));
     }
     this.#fanOut.execute(shardParts, deadline, heard);
@@ -176,7 +184,14 @@ export class InvalidationService {
     const region = wait === "REGION" ? this.#regionOf(invalidation) : undefined;
     const until = after(waits ? deadline : began, waits ? -answerMs : traceMs);
     const isKeysOnly = invalidation.tags.length === 0 && !invalidation.wholeNamespace;
-    const what = { namespace, isKeysOnly, began, parts: reached, region };
+    const what = {
+      namespace,
+      isKeysOnly,
+      isLocal: invalidation.local === true,
+      began,
+      parts: reached,
+      region,
+    };
     const followed = { ...what, isAwaited: waits, deadline: until };
     const id = this.receipts.follow(followed, (receiptId, missing, trace) => {
       if (!waits) return;
@@ -195,10 +210,17 @@ export class InvalidationService {
     return isThere ? region : nodes.get(this.#node.self)?.region;
   }
 
-  #shardParts({ namespace, tags, wait, soft }: Invalidation): InvalidateShardRequest[] {
+  /** Earlier cluster versions have no links, and cannot encode the field. */
+  #scope({ local }: Invalidation): { readonly local?: true } {
+    return local && this.#node.state.clusterVersion >= 4 ? { local } : {};
+  }
+
+  #shardParts(invalidation: Invalidation): InvalidateShardRequest[] {
+    const { namespace, tags, wait, soft } = invalidation;
+    const scope = this.#scope(invalidation);
     const own = wait === "PRIMARY" ? wait : "IN_SYNC";
     return this.#node.map().shards.map(({ slots }) => {
-      return { kind: "invalidate", namespace, slots, tags, wait: own, soft };
+      return { kind: "invalidate", namespace, slots, tags, wait: own, soft, ...scope };
     });
   }
 

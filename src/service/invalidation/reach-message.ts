@@ -1,5 +1,6 @@
 // Peer messages that report which replicas and near caches have applied an invalidation.
 
+import { concatBytes } from "../../base/bytes.js";
 import {
   counter,
   flag,
@@ -31,6 +32,8 @@ const question = struct({
 export type ReachQuestion = ValueOf<typeof question> & {
   /** Whether no tag and no whole namespace was invalidated. Sent from cluster version 4. */
   readonly isKeysOnly?: boolean;
+  /** Whether it was withheld from linked clusters. Sent from cluster version 4. */
+  readonly isLocal?: boolean;
 };
 export type InvalidationScope = Pick<ReachQuestion, "namespace" | "isKeysOnly">;
 export const reachQuestion = message(question);
@@ -44,16 +47,17 @@ const newestQuestion = message(
 /** @param clusterVersion says what all nodes can read */
 export function encodeQuestion(asked: ReachQuestion, clusterVersion: number): Uint8Array {
   const bytes = (clusterVersion < 3 ? reachQuestion : newestQuestion).encode(asked);
-  if (clusterVersion < 4 || !asked.isKeysOnly) return bytes;
-  // A second leading 0 means keys only.
-  const marked = new Uint8Array(1 + bytes.length);
-  marked.set(bytes, 1);
-  return marked;
+  const flags = (asked.isKeysOnly ? 1 : 0) | (asked.isLocal ? 2 : 0);
+  if (clusterVersion < 4 || flags === 0) return bytes;
+  // A second leading 0 announces the flags.
+  return concatBytes([Uint8Array.of(0, 0, flags), bytes]);
 }
 
 export function decodeQuestion(bytes: Uint8Array): ReachQuestion {
   if (bytes[0] === 0 && bytes[1] === 0) {
-    return { isKeysOnly: true, ...newestQuestion.decode(bytes.subarray(1)) };
+    const [, , flags = 0] = bytes;
+    const scope = { isKeysOnly: (flags & 1) !== 0, isLocal: (flags & 2) !== 0 };
+    return { ...scope, ...newestQuestion.decode(bytes.subarray(3)) };
   }
   return (bytes[0] === 0 ? newestQuestion : reachQuestion).decode(bytes);
 }

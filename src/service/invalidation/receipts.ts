@@ -41,6 +41,7 @@ export const traceAnswer = message(optional(trace));
 export type Followed = {
   readonly namespace: string;
   readonly isKeysOnly: boolean;
+  readonly isLocal: boolean;
   readonly began: Instant;
   readonly parts: readonly (Pick<TracedPart, "shard" | "epoch" | "sequence"> & {
     readonly slots: SlotRange;
@@ -179,13 +180,14 @@ export class Receipts {
     const { clock, calls, self } = this.#node;
     const askedAt = clock.now();
     const deadline = earlier(receipt.followed.deadline, after(askedAt, askMs));
-    const { region, isAwaited, namespace, isKeysOnly } = receipt.followed;
+    const { region, isAwaited, namespace, isKeysOnly, isLocal } = receipt.followed;
     const question = {
       positions: receipt.positions(shards),
       region,
       isAwaited,
       namespace,
       isKeysOnly,
+      isLocal,
     };
     receipt.asking++;
     const heard = (reach: Reach | undefined): void => {

@@ -106,7 +106,8 @@ export class WriteThrough {
     const kept = request.kind === "set" ? request : {};
     const item = end.kind === "item" && end.ttlMs !== 0 ? end : undefined;
     const loaded = end.kind === "item" && item === undefined ? "unused" : item;
-    this.#execute(fillRequest(request, lease, loaded, kept), (filled) => {
+    const fill = { ...fillRequest(request, lease, loaded, kept), isWrite: true };
+    this.#execute(fill, (filled) => {
       const reply = filled.ok && filled.reply.kind === "fill" ? filled.reply : undefined;
       // The lease has ended, so another caller may have loaded and stored the row from before ⚑.
       // ⚑ refused-fill-kills
