@@ -4,9 +4,9 @@
 
 import type { Command } from "commander";
 import {
-  defaultNamespaceConfig,
   type NamespaceConfig,
   type NamespaceSetting,
+  newNamespaceConfig,
   settingRows,
 } from "../../src/model/namespace-config.js";
 import {
@@ -79,7 +79,7 @@ function addCreate(namespace: Command, register: RegisterVerb): void {
     const name = checkedName(argument(call, 0));
     const given = call.args.slice(1);
     const assignments = call.options.queue ? withQueueSettings(given) : given;
-    const config = checkedConfig(assignments, defaultNamespaceConfig);
+    const config = checkedConfig(assignments, newNamespaceConfig);
     const { dryRun } = call.options;
     const { admin } = context.client;
     await noteBareNumbers(context, assignments);
@@ -110,7 +110,7 @@ function addSet(namespace: Command, register: RegisterVerb): void {
   register<ChangeOption>(set, async (context, call) => {
     const name = checkedName(argument(call, 0));
     const assignments = call.args.slice(1);
-    checkedConfig(assignments, defaultNamespaceConfig, "syntax");
+    checkedConfig(assignments, newNamespaceConfig, "syntax");
     const { admin } = context.client;
     const before = await admin.namespace(name);
     const config = checkedConfig(assignments, before.config);
@@ -241,10 +241,7 @@ function showPlan(
   config: NamespaceConfig,
   before?: NamespaceConfig,
 ): ExitCode {
-  const differing = fieldChanges(
-    configTexts(before ?? defaultNamespaceConfig),
-    configTexts(config),
-  );
+  const differing = fieldChanges(configTexts(before ?? newNamespaceConfig), configTexts(config));
   const fields = before ? differing : differing.map((field) => ({ ...field, from: "" }));
   const change = { kind: "namespace", name, action: before ? "update" : "create", fields } as const;
   const changes = before && fields.length === 0 ? [] : [change];
@@ -298,7 +295,10 @@ function valueText(setting: NamespaceSetting, value: string | number | boolean):
 /** All settings with their ranges and defaults, for --help. */
 function settingsHelp(): string {
   const rows = settingRows.map(([, setting]) => {
-    return [setting.name, `${setting.help} (${valueText(setting, setting.default)})`] as const;
+    return [
+      setting.name,
+      `${setting.help} (${valueText(setting, setting.newDefault ?? setting.default)})`,
+    ] as const;
   });
   return helpSection("Settings (defaults in parentheses):", rows);
 }

@@ -49,9 +49,9 @@ export const limits = {
   shardsMax: 16_384,
   /** Nodes of a cluster. */
   nodesMax: 1024,
-  /** Items that one step may change: they are one record. */
+  /** Items that one step may change below cluster version 4, where it blocks its node. */
   stepChangesMax: 4096,
-  /** The same in a namespace with one slot: a job queue removes six keys for each of its jobs. */
+  /** The same from version 4, and before that with one slot. They are one record. */
   longStepChangesMax: 65_536,
   /** Pages of large collections that one step may change besides. */
   stepPagesMax: 16_384,
@@ -63,7 +63,9 @@ export const limits = {
   stepResultBytesMax: 4 * kib,
   /** Words of one request of the Redis protocol: more would hold up all others for too long. */
   respWordsMax: 128 * 1024,
-  /** Bytes of one of them: a value, with a little more for scripts. */
+  /** Commands of one transaction. */
+  respQueuedCommandsMax: 128 * 1024,
+  /** Bytes of one word: a value, with a little more for scripts. */
   respBulkBytesMax: 8 * mib + 64 * kib,
   /** Bytes of a Lua script: a longer one would hold its node while it is compiled. */
   respScriptBytesMax: mib,

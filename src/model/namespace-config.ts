@@ -42,6 +42,8 @@ type Common<T> = {
   readonly shape: Shape<T>;
   /** The cluster version that introduced it, if not the first. */
   readonly since?: ClusterVersion;
+  /** Replaces `default` in namespaces that are created from cluster version 4 on. */
+  readonly newDefault?: T;
 };
 /** One of several words. `later` = words that need a later cluster version than the setting. */
 export type Choice<T extends string = string> = Common<T> & {
@@ -63,7 +65,7 @@ export type NamespaceSetting = Choice | Quantity | Toggle | Letters;
 
 type Range = { readonly min: number; readonly max?: number; readonly noneAllowed?: boolean };
 /** `since` is the cluster version that introduced a setting, if not the first. */
-type SettingSpec<T> = { readonly default: T; readonly help: string; readonly since?: number };
+type SettingSpec<T> = Pick<Common<T>, "default" | "help" | "since" | "newDefault">;
 
 function asOf<T>(shape: Shape<T>, spec: SettingSpec<T>): Shape<T> {
   return spec.since === undefined ? shape : since(spec.since, shape, spec.default);
@@ -295,7 +297,9 @@ const laterSettings = {
   maxStepElements: quantity("count", "max_step_elements", {
     min: 1000,
     max: 1_000_000,
+    noneAllowed: true,
     default: 20_000,
+    newDefault: 0,
     since: 3,
     help: "maximum elements that one atomic Redis command, script or transaction may process",
   }),
@@ -324,6 +328,8 @@ export const settingRows = Object.entries(namespaceSettings) as readonly (readon
   NamespaceSetting,
 ])[];
 
+const newDefaultsSince = 4;
+
 /** A setting with a value that clusters of an earlier version cannot store. */
 export type TooNew = { readonly what: string; readonly needed: ClusterVersion };
 
@@ -332,7 +338,8 @@ export function tooNewIn(config: NamespaceConfig, version: ClusterVersion): TooN
   for (const [key, setting] of settingRows) {
     const value = config[key];
     const later = setting.kind === "choice" ? setting.later?.[value as string] : undefined;
-    const needed = Math.max(setting.since ?? 1, later ?? 1);
+    const isNew = value === setting.newDefault;
+    const needed = Math.max(setting.since ?? 1, later ?? 1, isNew ? newDefaultsSince : 1);
     if (needed > version && value !== setting.default) {
       return { what: `${setting.name}=${value}`, needed };
     }
@@ -340,10 +347,20 @@ export function tooNewIn(config: NamespaceConfig, version: ClusterVersion): TooN
   return undefined;
 }
 
-/** The config of a new namespace, except for the fields that are given. */
+/** The defaults below cluster version 4, and the values of settings that an encoding lacks. */
 export const defaultNamespaceConfig = Object.fromEntries(
   settingRows.map(([key, setting]) => [key, setting.default]),
 ) as NamespaceConfig;
+
+/** The config of a new namespace, except for the fields that are given. */
+export const newNamespaceConfig = Object.fromEntries(
+  settingRows.map(([key, setting]) => [key, setting.newDefault ?? setting.default]),
+) as NamespaceConfig;
+
+/** The same in a cluster that may still have an earlier version. */
+export function newNamespaceConfigAt(version: ClusterVersion): NamespaceConfig {
+  return version >= newDefaultsSince ? newNamespaceConfig : defaultNamespaceConfig;
+}
 
 /** The namespace that every cluster starts with. */
 export const defaultNamespaceName = "default";

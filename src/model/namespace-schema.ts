@@ -91,7 +91,9 @@ function valueText(setting: NamespaceSetting, value: string | number | boolean):
 export function configToMessage(
   config: NamespaceConfig,
 ): Record<string, string | number | boolean> {
-  return Object.fromEntries(settingRows.map(([key, { name }]) => [camelCase(name), config[key]]));
+  // Clients of the third release reject max_step_elements=0, but accept that it is missing.
+  const rows = settingRows.filter(([key]) => key !== "maxStepElements" || config[key] !== 0);
+  return Object.fromEntries(rows.map(([key, { name }]) => [camelCase(name), config[key]]));
 }
 
 /**
@@ -100,10 +102,11 @@ export function configToMessage(
  */
 export function configFromMessage(message: object): NamespaceParse {
   const values = message as Readonly<Record<string, unknown>>;
-  const fields = settingRows.map(([, setting]) => {
+  const fields = settingRows.map(([key, setting]) => {
     const value = values[camelCase(setting.name)];
     const isMissing = value === undefined || value === null || value === "";
-    return [setting.name, isMissing ? setting.default : value];
+    const absent = key === "maxStepElements" ? 0 : setting.default;
+    return [setting.name, isMissing ? absent : value];
   });
   return configFromApi(Object.fromEntries(fields), defaultNamespaceConfig);
 }

@@ -4,9 +4,9 @@
 
 import { parseClusterSettings, type SettingsChange } from "./cluster-settings.js";
 import {
-  defaultNamespaceConfig,
   defaultNamespaceName,
   type NamespaceConfig,
+  newNamespaceConfig,
   settingRows,
 } from "./namespace-config.js";
 import { canonicalName, configFromApi, namespaceNameProblem } from "./namespace-schema.js";
@@ -87,7 +87,7 @@ function parseConfig({ name, settings }: PolicyNamespace, problems: string[]): N
   if (fields.includes("import")) {
     problems.push(`${path}.import: managed by \`cachectl import\`; remove it`);
   }
-  const base = { ...defaultNamespaceConfig, maxBytesPct: name === defaultNamespaceName ? 100 : 0 };
+  const base = { ...newNamespaceConfig, maxBytesPct: name === defaultNamespaceName ? 100 : 0 };
   // Only the cluster knows an automatic size, so max_item_bytes cannot be compared with it here.
   const automatic = configFromApi(settings, { ...base, maxBytes: 2 ** 50 });
   if (automatic.ok && automatic.config.maxBytesPct > 0) {

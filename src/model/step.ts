@@ -99,6 +99,9 @@ export type PlainItems = {
   expire(key: Uint8Array, ttl: TtlChoice): boolean;
 };
 
+/** Some keys of a scan, and the cursor of the next page; 0 = there is none. */
+export type StepKeys = { readonly keys: readonly Uint8Array[]; readonly cursor: number };
+
 /** The same with the pages of large values, for steps that may wait. */
 export type StepItems = PlainItems & {
   readonly namespace: { readonly config: StoredConfig };
@@ -115,6 +118,14 @@ export type StepItems = PlainItems & {
    * again later; otherwise its result is the answer.
    */
   wait(wait: StepWait): void;
+  /**
+   * Lists keys of the namespace in this shard, including the step's own changes. It looks at about
+   * `looks` items of any namespace. Only a single-slot namespace has all its keys here.
+   * @param pattern see glob.ts; not empty
+   */
+  keys(cursor: number, looks: number, pattern: Uint8Array): StepKeys;
+  /** A hint that these keys may be read soon, in this order. Absent = reads are cheap anyway. */
+  readonly expect?: ((keys: readonly Uint8Array[]) => void) | undefined;
   /** Undoes everything that the step has done, so that it can begin again. */
   discard(): void;
   /** Lets the step use `limits.longStepChangesMax` keys, although that holds its node longer. */

@@ -26,12 +26,21 @@ import { PreparedCall, type StepCall, type StepResult } from "./steps.js";
 import { type Args, CommandError, integerOf, textOf } from "./types/args.js";
 import { Items } from "./types/items.js";
 
+/** The addressees of a message: subscribers of its channel who may read its namespace. */
+export type Audience = {
+  readonly namespace: string;
+  readonly channel: Uint8Array;
+  readonly isSharded: boolean;
+};
+
 /** Everything from outside that steps depend on, so that a simulation can repeat them. */
 export type StepWorld = {
   /** `wall` is for times that clients give as dates. */
   readonly clock: ScriptClock & { wall(): number };
   readonly random: Random;
   readonly refusal: Refusal;
+  /** How many subscribers in the cluster would receive a message. Absent = none. */
+  readonly subscribers?: (audience: Audience) => number;
   /**
    * Where the program runs: on a main thread, which defers steps of more than `slice` elements, or
    * in the background. Absent = there is no background thread.
@@ -42,7 +51,7 @@ export type StepWorld = {
 /** The program of all nodes: Redis commands and scripts, locks and rate limits. */
 export function createStepProgram(world: StepWorld): StepProgram {
   const execute = (call: PreparedCall, view: StepItems): Uint8Array =>
-    call.encodeResult(new Step(world, call.step, view).execute());
+    call.encodeResult(new Step(world, call, view).execute());
   return (payload, view) => {
     if (payload instanceof PreparedCall) return execute(payload, view);
     const bytes = payloadBytes(payload);
@@ -61,11 +70,14 @@ class Step implements ScriptHost {
   #failures: Map<number, Reply> | undefined;
   /** Elements that it may process before it is deferred; undefined = it cannot be deferred. */
   readonly slice: number | undefined;
+  readonly hasShardedMessages: boolean;
   readonly #world: StepWorld;
   readonly #call: StepCall;
   readonly #view: StepItems;
 
-  constructor(world: StepWorld, call: StepCall, view: StepItems) {
+  constructor(world: StepWorld, prepared: PreparedCall, view: StepItems) {
+    const call = prepared.step;
+    this.hasShardedMessages = prepared.isOrdered;
     const { tag = emptyBytes } = call;
     if (tag.length > 0) view.allowManyKeys();
     this.slice = view.mayDefer && world.thread !== "background" ? world.thread?.slice : undefined;
@@ -95,9 +107,15 @@ class Step implements ScriptHost {
     return this.#failures;
   }
 
+  subscribers(channel: Uint8Array, isSharded: boolean): number {
+    const namespace = this.#view.namespace.name;
+    return this.#world.subscribers?.({ namespace, channel, isSharded }) ?? 0;
+  }
+
   execute(): StepResult {
     const { watched, work, version, isKept } = this.#call;
     const { items } = this;
+    this.#view.expect?.([...watched.map(({ key }) => key), ...namedKeys(work)]);
     const isAborted = watched.some(({ key, mark }) => markOf(items.item(key)) !== mark);
     let replies: Reply[] = [];
     let elsewhere: Uint8Array | undefined;
@@ -127,6 +145,7 @@ class Step implements ScriptHost {
     if (wrong !== undefined) return errorReply(wrong);
     const { items } = this;
     items.work.charge(words.length / 2);
+    if (words.length > 4) this.#view.expect?.(keysOf(command, words));
     let reply: Reply;
     try {
       reply = command.run(items, words);
@@ -210,6 +229,16 @@ function runMixed(
     const isRead = textOf(name).toLowerCase() === "evalsha_ro";
     const home = keys[0] ?? emptyBytes;
     return runScriptAt(step, { ...script, keys, args: rest, isRead, home }, at);
+  });
+}
+
+/** The keys that the work names itself. */
+function namedKeys(work: StepCall["work"]): readonly Uint8Array[] {
+  if ("keys" in work) return work.keys;
+  if (!("commands" in work)) return [];
+  return work.commands.flatMap((words) => {
+    const command = itemCommand(words[0]);
+    return command === undefined ? [] : keysOf(command, words);
   });
 }
 

@@ -4,7 +4,7 @@
 import { bytesEqual } from "../base/bytes.js";
 import { keyspaceEventLetters } from "../model/namespace-config.js";
 import type { CommandGroup, ItemCommand } from "./commands/command.js";
-import { type Args, upper } from "./types/args.js";
+import { type Args, integerOf, upper } from "./types/args.js";
 import type { ChangedKey, Items } from "./types/items.js";
 
 export type KeyEvent = {
@@ -66,6 +66,7 @@ const otherNames = new Map(
     expire: "pexpire expireat pexpireat",
     copy_to: "copy",
     sortstore: "sort",
+    hdel: "hgetdel",
     hset: "hmset hsetnx",
     hexpire: "hpexpire hexpireat hpexpireat",
     lpush: "lpushx",
@@ -77,12 +78,16 @@ const otherNames = new Map(
     zpopmin: "bzpopmin",
     zpopmax: "bzpopmax",
     georadiusstore: "georadius georadiusbymember",
-    "": "xack xclaim xautoclaim xreadgroup",
+    "": "hgetex hsetex xdelex xackdel xack xclaim xautoclaim xreadgroup",
   }).flatMap(([event, names]) => names.split(" ").map((name) => [name, event] as const)),
 );
 
 /** Events whose class is the same, whichever command causes them. */
 const classOfEvent = new Map(Object.entries({ expire: "g", persist: "g", del: "g", new: "n" }));
+
+function optionsOf(name: string, words: Args): Args {
+  return words.slice(name === "msetex" ? 2 + 2 * integerOf(words[1]) : 3);
+}
 
 /** The events of a command on one of its keys, but for `del` and `new`. */
 function namesOf(name: string, words: Args, key: Uint8Array, hasTtl: boolean): string[] {
@@ -93,7 +98,8 @@ function namesOf(name: string, words: Args, key: Uint8Array, hasTtl: boolean): s
   switch (name) {
     case "set":
     case "holdfast.set":
-      return words.slice(3).some((word) => /^[EP]X(AT)?$/.test(upper(word)))
+    case "msetex":
+      return optionsOf(name, words).some((word) => /^[EP]X(AT)?$/.test(upper(word)))
         ? ["set", "expire"]
         : ["set"];
     case "setex":

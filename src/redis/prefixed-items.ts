@@ -4,7 +4,14 @@
 import { copyBytes, pooledBytes } from "../base/byte-pool.js";
 import { emptyBytes } from "../base/bytes.js";
 import type { TtlChoice } from "../model/data-request.js";
-import type { StepItem, StepItems, StepPages, StepWait, StepWrite } from "../model/step.js";
+import type {
+  StepItem,
+  StepItems,
+  StepKeys,
+  StepPages,
+  StepWait,
+  StepWrite,
+} from "../model/step.js";
 
 export class PrefixedItems implements StepItems {
   readonly namespace: StepItems["namespace"];
@@ -13,6 +20,7 @@ export class PrefixedItems implements StepItems {
   readonly hasPages: boolean;
   readonly mayDefer: boolean;
   readonly hasWaited: boolean;
+  readonly expect: StepItems["expect"];
   readonly #items: StepItems;
   readonly #tag: Uint8Array;
   /** A command uses the same key several times. */
@@ -26,6 +34,7 @@ export class PrefixedItems implements StepItems {
     this.hasPages = items.hasPages;
     this.mayDefer = items.mayDefer;
     this.hasWaited = items.hasWaited;
+    this.expect = items.expect && ((keys) => items.expect?.(keys.map((key) => this.#stored(key))));
     this.#items = items;
     this.#tag = tag;
   }
@@ -60,6 +69,11 @@ export class PrefixedItems implements StepItems {
 
   wait(wait: StepWait): void {
     this.#items.wait({ ...wait, keys: wait.keys.map((key) => this.#stored(key)) });
+  }
+
+  keys(cursor: number, looks: number, pattern: Uint8Array): StepKeys {
+    const page = this.#items.keys(cursor, looks, this.#stored(pattern));
+    return { keys: page.keys.map((key) => key.subarray(this.#tag.length)), cursor: page.cursor };
   }
 
   discard(): void {

@@ -9,6 +9,7 @@ import { slotOf } from "../model/slot.js";
 import { errorReply, isError, type Reply } from "../resp/reply.js";
 import { keysOf, malformed } from "./commands/command.js";
 import { itemCommand } from "./commands/item-commands.js";
+import { allKeys, scanKeys } from "./commands/key-scan.js";
 import { type ScriptBudget, ScriptLimitError } from "./lua/budget.js";
 import { runScript } from "./lua/run-script.js";
 import { headOf } from "./lua/shebang.js";
@@ -19,7 +20,6 @@ import {
   textOf,
   unsupported,
   withPrefix,
-  wrongArity,
 } from "./types/args.js";
 import type { Items } from "./types/items.js";
 
@@ -29,6 +29,7 @@ export type Refusal = (name: string) => string;
 export type ScriptMessage = {
   readonly channel: Uint8Array;
   readonly message: Uint8Array;
+  readonly isSharded: boolean;
   /** The position of its script in the step. */
   readonly at: number;
 };
@@ -36,11 +37,16 @@ export type ScriptMessage = {
 /** Also Redis' reply, so a script that gets it fails like any other. */
 export const unknownInScript = "ERR Unknown Redis command called from script";
 
+const wrongArityInScript = "ERR Wrong number of args calling Redis command from script";
+
 /** What scripts need of the step that they run in. */
 export type ScriptHost = {
   readonly items: Items;
   /** What they publish. It is sent once the step has succeeded. */
   readonly messages: ScriptMessage[];
+  /** Whether the client's node can be told of a SPUBLISH. */
+  readonly hasShardedMessages: boolean;
+  subscribers(channel: Uint8Array, isSharded: boolean): number;
   readonly refusal: Refusal;
   /** undefined = the step cannot move to the background thread. */
   readonly slice: number | undefined;
@@ -140,6 +146,7 @@ class ScriptCalls {
     const command = itemCommand(words[0]);
     if (command === undefined) {
       const other = textOf(words[0] ?? emptyBytes).toLowerCase();
+      if (other === "scan" || other === "keys") return this.#list(other, words);
       return ownReply(other, words, step, this.#at) ?? this.#unsupported(step.refusal(other));
     }
     const { name } = command;
@@ -148,9 +155,10 @@ class ScriptCalls {
       return errorReply("ERR Write commands are not allowed from read-only scripts.");
     }
     const wrong = malformed(command, words);
-    if (wrong !== undefined && wrong === wrongArity(name)) {
-      return errorReply("ERR Wrong number of args calling Redis command from script");
+    if (wrong?.startsWith("ERR wrong number of arguments") === true) {
+      return errorReply(wrongArityInScript);
     }
+    if (wrong !== undefined) return errorReply(unknownInScript);
     const keys = keysOf(command, words);
     const other = keys.find((key) => !step.items.isTogether && slotOf(key) !== this.#home);
     if (other !== undefined) {
@@ -163,6 +171,24 @@ class ScriptCalls {
     return step.run(words);
   }
 
+  #list(name: "scan" | "keys", words: Args): Reply {
+    const { items } = this.#step;
+    if (!items.isTogether) {
+      const text = `${name.toUpperCase()} in a script needs all keys in one slot`;
+      return this.#unsupported(`ERR ${text}: use a namespace with one_slot=true`);
+    }
+    const isWrong = name === "keys" ? words.length !== 2 : words.length < 2;
+    if (isWrong) return errorReply(wrongArityInScript);
+    try {
+      return name === "scan" ? scanKeys(items, words) : allKeys(items, words);
+    } catch (error) {
+      if (error instanceof CommandError) return errorReply(error.message);
+      throw error;
+    } finally {
+      items.work.ran();
+    }
+  }
+
   #unsupported(text: string): Reply {
     this.isUnsupported = text !== unknownInScript;
     return errorReply(text);
@@ -170,21 +196,20 @@ class ScriptCalls {
 }
 
 /** A script's reply to a command that concerns no items; undefined = it is another command. */
-function ownReply(
-  name: string,
-  words: Args,
-  { items, messages }: ScriptHost,
-  at: number,
-): Reply | undefined {
+function ownReply(name: string, words: Args, step: ScriptHost, at: number): Reply | undefined {
   const [, first, second] = words;
   if (name === "time" && words.length === 1) {
-    const { wall } = items;
+    const { wall } = step.items;
     return [String(Math.floor(wall / 1000)), String((wall % 1000) * 1000)];
   }
   if (name === "ping" && words.length < 3) return first ?? { kind: "status", text: "PONG" };
   if (name === "echo" && words.length === 2) return first ?? null;
-  if (name !== "publish" || first === undefined || second === undefined) return undefined;
-  messages.push({ channel: first, message: second, at });
-  // It is sent once the script has succeeded, so nobody knows yet who hears it.
-  return 0;
+  const isSharded = name === "spublish" && step.hasShardedMessages;
+  if (name !== "publish" && !isSharded) return undefined;
+  if (first === undefined || second === undefined || words.length > 3) {
+    return errorReply(wrongArityInScript);
+  }
+  step.messages.push({ channel: first, message: second, isSharded, at });
+  // It is sent only once the script has succeeded, so this counts who would receive it now.
+  return step.subscribers(first, isSharded);
 }

@@ -110,19 +110,21 @@ export class PreparedCall {
   }
 
   encode(): Uint8Array {
-    const format = this.#isOrdered() ? orderedCall : this.#clusterVersion < 3 ? call : newestCall;
+    const format = this.isOrdered ? orderedCall : this.#clusterVersion < 3 ? call : newestCall;
     return format.encodePooled(this.step, this.length + fixedBytes);
   }
 
   /** Encodes the result in the format that the sender of the call expects. */
   encodeResult(value: StepResult): Uint8Array {
     const usual = this.step.isAnnounced === true ? announcedResult : result;
-    const format = this.#isOrdered() ? orderedResult : usual;
+    const format = this.isOrdered ? orderedResult : usual;
     return format.encodePooled(value, wordsBytes(value.replies) + fixedBytes);
   }
 
-  #isOrdered(): boolean {
-    return this.step.work.kind === "mixed" && this.#clusterVersion >= 4;
+  /** Whether the result can describe every message of a script: its position, and its kind. */
+  get isOrdered(): boolean {
+    const { kind } = this.step.work;
+    return (kind === "mixed" || kind === "script") && this.#clusterVersion >= 4;
   }
 }
 
@@ -186,7 +188,14 @@ const stepResult = struct({
   /** A key in the slot where the script belongs; nothing has happened yet. */
   elsewhere: optional(bytes),
   /** The messages that a script has published. */
-  messages: list(struct({ channel: bytes, message: bytes, at: since(4, counter(), 0) })),
+  messages: list(
+    struct({
+      channel: bytes,
+      message: bytes,
+      at: since(4, counter(), 0),
+      isSharded: since(4, flag, false),
+    }),
+  ),
   events: since(3, list(struct({ letter: text(), name: text(), key: bytes })), []),
 });
 export type StepResult = ValueOf<typeof stepResult>;

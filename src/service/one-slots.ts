@@ -1,6 +1,7 @@
 // Looks up single-slot namespaces (model/one-slot.ts) for code that translates between client keys
 // and stored keys.
 
+import { withAlias, withoutAlias } from "../model/empty-key.js";
 import type { NamespaceId, Slot } from "../model/ids.js";
 import type { NamespaceConfig } from "../model/namespace-config.js";
 import { behind, homeTagOf } from "../model/one-slot.js";
@@ -40,13 +41,13 @@ export class OneSlots {
   /** The key under which an item is stored. */
   stored(namespace: string, key: Uint8Array): Uint8Array {
     const home = this.homeOf(namespace);
-    return home === undefined ? key : behind(home.tag, key);
+    return home === undefined ? withAlias(key) : behind(home.tag, key);
   }
 
   /** The key as callers know it. */
   shown(namespace: string, stored: Uint8Array): Uint8Array {
     const home = this.homeOf(namespace);
-    return home === undefined ? stored : stored.subarray(home.tag.length);
+    return home === undefined ? withoutAlias(stored) : stored.subarray(home.tag.length);
   }
 
   #note(namespaces: Namespaces): void {

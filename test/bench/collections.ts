@@ -4,7 +4,6 @@
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { table } from "../../cli/output/table.js";
-import { defaultNamespaceConfig } from "../../src/model/namespace-config.js";
 import { BenchCluster } from "../support/cluster.js";
 import {
   type BenchResult,
@@ -47,11 +46,8 @@ const fills: readonly ((size: number, members: readonly number[]) => Args)[] = [
   (size, members) => ["SADD", `s${size}`, ...members.map(member)],
 ];
 
-/**
- * The longest steps: reads of a whole collection, which go in slices, and commands that take as
- * many elements as `max_step_elements` allows by default.
- */
-const stepElements = defaultNamespaceConfig.maxStepElements;
+/** Long steps: reads of a whole collection, which go in slices, and commands on many elements. */
+const stepElements = 20_000;
 const [slicedSize, sliceElements] = [100_000, 2000];
 const longSteps: Readonly<Record<string, readonly [words: Args, steps: number]>> = {
   "smembers, a slice": [["SMEMBERS", `s${slicedSize}`], slicedSize / sliceElements],

@@ -172,7 +172,11 @@ it("counts no flushed keys in INFO keyspace", async () => {
   expect(info?.[1]).toContain("db0:keys=1,");
 });
 
-describe("a step with too many elements", () => {
+describe("a step with more than max_step_elements", () => {
+  beforeAll(async () => {
+    await using sdk = await connect({ endpoints: [door.endpoint] });
+    await sdk.admin.setNamespace("default", { max_step_elements: "20000" });
+  });
   beforeEach(async () => {
     for (let from = 0; from < 21_000; from += 1000) await redis.rpush("{a}l", ...names(1000, from));
   });
@@ -183,6 +187,12 @@ describe("a step with too many elements", () => {
     const script = "redis.pcall('LRANGE', KEYS[1], 0, -1) return redis.call('DEL', KEYS[1])";
     await expect(redis.eval(script, 1, "{a}l")).rejects.toThrow("max_step_elements");
     expect(await redis.lrange("{a}l", 0, -1)).toEqual(names(21_000));
+  });
+
+  it("counts the scans of a transaction", async () => {
+    await redis.sadd("s", names(2000));
+    const scans = redis.multi(names(100).map(() => ["sscan", "s", "0", "COUNT", "2000"]));
+    await expect(scans.exec()).rejects.toThrow(/exceeds 20000 elements/);
   });
 
   it("is none that ends near an end of a list, or that compares with a small set", async () => {

@@ -98,10 +98,16 @@ it("does not begin anew while a scan removes most of what it sees", async () => 
   expect(returned).toBeLessThan(2 * 3000);
 });
 
-it("counts the scans of a transaction", async () => {
-  await redis.sadd("s", times(2000, String));
-  const scans = redis.multi(times(100, () => ["sscan", "s", "0", "COUNT", "2000"]));
-  await expect(scans.exec()).rejects.toThrow(/exceeds 20000 elements/);
+it("ends the scan of a set that is rebuilt again and again", async () => {
+  const seen = new Set<string>();
+  let [cursor, calls] = ["0", 0];
+  do {
+    await redis.multi().sadd("{s}next", times(1500, member)).rename("{s}next", "{s}").exec();
+    const [next, part] = await redis.sscan("{s}", cursor);
+    for (const one of part) seen.add(one);
+    cursor = next;
+  } while (cursor !== "0" && ++calls < 10);
+  expect([cursor, seen.size]).toEqual(["0", 1500]);
 });
 
 it("refuses a step whose collections together change more pages than a record holds", async () => {

@@ -5,12 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { utf8 } from "../../src/base/bytes.js";
 import { runDetached } from "../../src/cache/write/detached-view.js";
 import { ReadSet } from "../../src/driver/shard/read-set.js";
-import {
-  fetchRequest,
-  fetchResponse,
-  longJob,
-  longOutcome,
-} from "../../src/model/long-steps/messages.js";
+import { longJob, longOutcome } from "../../src/model/long-steps/messages.js";
 import { defaultNamespaceConfig } from "../../src/model/namespace-config.js";
 import { payloadBytes, type StepProgram } from "../../src/model/step.js";
 import { createStepProgram } from "../../src/redis/executor.js";
@@ -42,7 +37,7 @@ function detached(program: StepProgram): StepProgram {
     };
     const reads = new ReadSet();
     const outcome = runDetached(program, longJob.encode(job), (request) =>
-      fetchResponse.encode(reads.fetch(fetchRequest.decode(request), items)),
+      reads.serve(request, items),
     );
     items.discard();
     return reads.commit(longOutcome.decode(outcome), items);

@@ -61,7 +61,7 @@ const atRunTime: Record<string, Request> = {
   "too many elements": ["SUNIONSTORE", "{a}all", "{a}set"],
   "too many elements in a script": script("return redis.call('SORT', KEYS[1])", "{a}set"),
   "an item that grows too large": ["SETRANGE", "{a}large", 70_000, "x"],
-  "too many keys": ["DEL", ...keysOf("{a}", 5000)],
+  "too many keys": ["DEL", ...keysOf("{a}", 65_537)],
   "a script that returns its rejection": script("return redis.pcall('SET', '{b}x', 1)", "{a}x"),
   "a string that is too long": ["SETRANGE", "{a}long", 9_000_000, "x"],
   "a bitmap that is too long": ["SETBIT", "{a}bits", 100_000_000, 1],
@@ -152,7 +152,7 @@ describe("a transaction", () => {
   });
 
   it("runs parts one by one that only together have too many keys", async () => {
-    const [first, second] = [keysOf("{a}x", 3000), keysOf("{a}y", 3000)];
+    const [first, second] = [keysOf("{a}x", 33_000), keysOf("{a}y", 33_000)];
     for (const requests of [
       [["DEL", ...first], script("return 0", "{a}x"), ["DEL", ...second]],
       [

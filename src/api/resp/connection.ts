@@ -466,7 +466,7 @@ export class Connection implements Client, Holder {
     this.#queuedBytes += this.#parser.requestBytes;
     const isTooMuch =
       this.#queuedBytes > limits.respRequestBytesMax ||
-      transaction.queued.length >= limits.sessionOperationsMax;
+      transaction.queued.length >= limits.respQueuedCommandsMax;
     if (isTooMuch) {
       transaction.queued.length = 0;
       transaction.failed = true;

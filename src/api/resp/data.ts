@@ -267,7 +267,8 @@ export class Data {
     const { namespace, tracker } = client;
     const { work, isRead, keeps = false } = how;
     // A script without keys may run anywhere.
-    const isAnywhere = key.length === 0 && this.options.slots.homeOf(namespace) === undefined;
+    const isKeyless = key.length === 0 && work.kind === "script" && work.keys.length === 0;
+    const isAnywhere = isKeyless && this.options.slots.homeOf(namespace) === undefined;
     const moved = isAnywhere ? undefined : this.redirection(client, key, how.isForCopies);
     if (moved !== undefined) return moved;
     const present = this.options.clusterVersion();
@@ -333,7 +334,7 @@ export class Data {
     const denied = isRead && messages.length > 0 ? client.denial?.("write", namespace) : undefined;
     if (denied !== undefined) return denied;
     for (const { at, ...one } of messages) {
-      const send = (): void => void this.options.publish({ ...one, namespace, isSharded: false });
+      const send = (): void => void this.options.publish({ ...one, namespace });
       if (defer === undefined) send();
       else defer(at, send);
     }

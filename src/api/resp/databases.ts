@@ -6,9 +6,9 @@ import type { NodeDriver } from "../../driver/node.js";
 import type { CacheError } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
 import {
-  defaultNamespaceConfig,
   defaultNamespaceName,
   type NamespaceConfig,
+  newNamespaceConfigAt,
 } from "../../model/namespace-config.js";
 import type { Clock } from "../../ports/clock.js";
 import { announcesCommands } from "../../redis/key-events.js";
@@ -148,11 +148,13 @@ export class Databases {
   }
 
   #firstConfig(name: string): NamespaceConfig {
-    const first = this.#options.node.state.namespaces.get(defaultNamespaceName)?.config;
+    const { namespaces, clusterVersion } = this.#options.node.state;
+    const first = namespaces.get(defaultNamespaceName)?.config;
+    const defaults = newNamespaceConfigAt(clusterVersion);
     // In Redis this setting is the server's.
-    const { keyspaceEvents } = first ?? defaultNamespaceConfig;
+    const { keyspaceEvents } = first ?? defaults;
     const redisDb = numberInName(name) ?? 0;
-    return { ...defaultNamespaceConfig, maxBytesPct: partPct, redisDb, keyspaceEvents };
+    return { ...defaults, maxBytesPct: partPct, redisDb, keyspaceEvents };
   }
 
   #terms(): Parameters<AdminService["change"]>[1] {

@@ -7,6 +7,8 @@ import { after, type Instant } from "../../base/time.js";
 import { readModeOf } from "../../control/state/control-state.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { CacheError } from "../../model/cache-error.js";
+import { withoutAlias } from "../../model/empty-key.js";
+import { matchesGlob } from "../../model/glob.js";
 import type { ShardId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { ReadMode } from "../../model/namespace-config.js";
@@ -27,6 +29,14 @@ export type KeyFilter = {
   readonly pattern: Uint8Array;
   readonly prefix: Uint8Array;
   readonly kind: ValueKind | undefined;
+  /** Whether the result has the type of each key. */
+  readonly hasTypes?: boolean;
+};
+
+type KeyPage = {
+  readonly cursor: number;
+  readonly keys: Uint8Array[];
+  readonly kinds?: readonly ValueKind[];
 };
 
 export const everyKeyOf: KeyFilter = { pattern: emptyBytes, prefix: emptyBytes, kind: undefined };
@@ -76,12 +86,13 @@ export class Keyspace {
     client: DataClient,
     cursor: number,
     count: number,
-    { kind, ...filter }: KeyFilter,
-  ): Promise<{ readonly cursor: number; readonly keys: Uint8Array[] } | CacheError> {
+    { kind, hasTypes = false, ...filter }: KeyFilter,
+  ): Promise<KeyPage | CacheError> {
     const { namespace, past, readMode, isImporter } = client;
     if (this.#options.databases.isUnused(namespace)) return { cursor: 0, keys: [] };
     const mode = { past, readMode, isImporter, type: kind };
-    const what = { namespace, cursor, count, ...filter, headBytes: kind ? headBytes : 0, ...mode };
+    const heads = { headBytes: kind || hasTypes ? headBytes : 0 };
+    const what = { namespace, cursor, count, ...filter, ...heads, ...mode };
     const { node } = this.#options;
     // Clients of a cluster ask each node for its own keys.
     const isOwn = (shard: ShardId) => node.map().shards[shard]?.primary?.node === node.self;
@@ -91,8 +102,18 @@ export class Keyspace {
     });
     if (answer instanceof CacheError) return answer;
     const isAny = kind === undefined || answer.isOfType === true;
-    const entries = answer.entries.filter(({ head }) => isAny || kindOf(head) === kind);
-    return { cursor: answer.cursor, keys: entries.map(({ key }) => key) };
+    // The empty key was matched by its alias.
+    const entries = answer.entries
+      .map(({ key, head }) => ({ key: withoutAlias(key), head }))
+      .filter(({ key }) => key.length > 0 || matchesGlob(filter.pattern, key))
+      .filter(({ head }) => isAny || kindOf(head) === kind);
+    const page = { cursor: answer.cursor, keys: entries.map(({ key }) => key) };
+    if (!hasTypes) return page;
+    if (kind === undefined && answer.isOfType === true) {
+      // The source server of an import does not return types.
+      return new CacheError("INVALID_ARGUMENT", "WITHTYPE is unavailable before the cutover");
+    }
+    return { ...page, kinds: entries.map(({ head }) => kind ?? kindOf(head)) };
   }
 
   /** All keys that fit. */

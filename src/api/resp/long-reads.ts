@@ -13,8 +13,8 @@ import { encodedBytes } from "./spread.js";
 
 /** Elements in one part: a node returns them within a few milliseconds. */
 const partMax = 2000;
-/** After so many changes it is read in one step, if that may take so long. */
-const triesMax = 3;
+/** After so many changes it is read atomically, as a long operation. */
+const triesMax = 2;
 /** Bytes of all parts together: they wait here for the client. */
 const bytesMax = 32 * 1024 * 1024;
 const newline = 0x0a;

@@ -64,6 +64,8 @@ export function plainRequest(
   const { namespace } = client;
   const key = words[1] ?? emptyBytes;
   const value = words[2] ?? emptyBytes;
+  // The native API has no empty key.
+  if (key.length === 0) return undefined;
   switch (name) {
     case "get":
       return { kind: "get", namespace, key, readMode: client.readMode };
@@ -71,6 +73,7 @@ export function plainRequest(
       if (words.length === 3) return setRequest(namespace, key, value, "default");
       const { condition, returnsOld, ttl } = setOptions(words, Date.now());
       if (returnsOld || ttl === "keep" || (typeof ttl === "number" && ttl <= 0)) return undefined;
+      if (typeof condition === "object") return undefined;
       const when = { NX: "if-absent", XX: "if-present" } as const;
       const kind = condition === undefined ? "none" : when[condition];
       const time = typeof ttl === "number" ? boundedTtl(ttl) : ttl;

@@ -37,7 +37,7 @@ const prologue = utf8(
         local reply = call(...)
         if type(reply) == 'table' and reply.err then return reply end
         local args = {...}
-        local isMessage = string.lower(args[1]) == 'publish'
+        local isMessage = string.match(string.lower(args[1]), '^s?publish$')
         if left <= 0 and not isMessage then return reply end
         left = left - #args
         for i, one in ipairs(args) do
@@ -54,7 +54,7 @@ const prologue = utf8(
   local function __script(...) `.replace(/\s+/g, " "),
 );
 const epilogue = utf8("\nend return {__calls, (__script())}");
-const keylessCommands = new Set(["time", "ping", "echo", "publish"]);
+const keylessCommands = new Set(["time", "ping", "echo", "publish", "spublish"]);
 
 /** Returns a script with the same effects, whose reply {@link traceOf} reads. */
 export function instrumented(source: Uint8Array): Uint8Array {
@@ -76,8 +76,11 @@ export function traceOf(script: Script, response: Uint8Array, version: RespVersi
     (repliesIn(call) ?? []).map(parseReply).filter((one) => one instanceof Uint8Array),
   );
   const messages = calls
-    .filter((call) => nameOf(call) === "publish")
-    .map(([, channel = emptyBytes, message = emptyBytes]) => ({ channel, message, at: 0 }));
+    .filter((call) => /^s?publish$/.test(nameOf(call)))
+    .map((call) => {
+      const [, channel = emptyBytes, message = emptyBytes] = call;
+      return { channel, message, isSharded: nameOf(call) === "spublish", at: 0 };
+    });
   return { reply, messages, calls };
 }
 
@@ -91,7 +94,7 @@ export function incompatibilityOf(
   let slot = home.length > 0 ? slotOf(home) : undefined;
   for (const call of calls) {
     const name = nameOf(call);
-    if (keylessCommands.has(name)) continue;
+    if (keylessCommands.has(name) || (isOneSlot && (name === "scan" || name === "keys"))) continue;
     const command = itemCommand(bytesOf(name));
     const prefix = `script ${sha} calls ${name.replace(/[^\w.]/g, "?").toUpperCase()}`;
     if (command === undefined) return `${prefix}, which Holdfast does not support in scripts`;

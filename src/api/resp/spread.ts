@@ -37,7 +37,7 @@ export function sharesOf(command: Described, words: Args, slotOf: SlotOf): Share
 /** The commands that run in the slot of a share. */
 export function commandsOfShare(command: ItemCommand, words: Args, { indexes }: Share): Args[] {
   const { keys, spread } = command;
-  const step = keys !== undefined && "step" in keys ? keys.step : 1;
+  const step = keys !== undefined && "first" in keys ? keys.step : 1;
   const name = words[0] ?? emptyBytes;
   if (spread === "list") return indexes.map((at) => [name, words[at] ?? emptyBytes]);
   const all = [name];

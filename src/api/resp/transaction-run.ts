@@ -39,7 +39,7 @@ const watchFailedLate = errorReply(
 );
 const watchedApart =
   "CROSSSLOT Watched keys and the transaction's keys must be in one " +
-  "slot; give them a common {tag}";
+  "slot; give them a common {tag}, or use a namespace with one_slot=true";
 
 /** Scripts that share one step. More would hold their node for too long. */
 const scriptsTogetherMax = 256;
@@ -254,13 +254,12 @@ class TransactionRun {
 
   /** Whether the units of a rejected step may succeed one by one. */
   #mayDivide({ namespace, pieces }: SlotStep, { code, text }: Failure): boolean {
-    const { clusterVersion, imports, slots } = this.#client.services.data.options;
+    const { clusterVersion, imports } = this.#client.services.data.options;
     if (clusterVersion() < undoneSince || imports.relays(namespace)) {
       return code === "ITEM_TOO_LARGE" || code === "INVALID_ARGUMENT";
     }
     if (code !== "ITEM_TOO_LARGE" || ofOneItem.test(text)) return false;
-    const isOneSlot = slots.homeOf(namespace) !== undefined;
-    const keysMax = isOneSlot ? limits.longStepChangesMax : limits.stepChangesMax;
+    const keysMax = limits.longStepChangesMax;
     const hasTooManyKeys = ({ command, words }: Piece): boolean =>
       command.writes === true && !isScript(command) && keysOf(command, words).length > keysMax;
     return !pieces.some(hasTooManyKeys);

@@ -12,8 +12,6 @@ import { limits } from "../../model/limits.js";
 import {
   type Fetch,
   type Fetched,
-  fetchRequest,
-  fetchResponse,
   type LongJob,
   type LongOutcome,
   type LongWrite,
@@ -25,18 +23,18 @@ import { slotOf } from "../../model/slot.js";
 import type {
   StepItem,
   StepItems,
+  StepKeys,
   StepPages,
   StepProgram,
   StepWait,
   StepWrite,
 } from "../../model/step.js";
+import { ReadAhead } from "./read-ahead.js";
 import { checkKey, checkTtl, checkValue } from "./request-check.js";
+import { withOwnChanges } from "./step-keys.js";
 import { DraftPages } from "./step-pages.js";
 import { readOnly, sizeOf, tooManyBytes, tooManyKeys } from "./step-view.js";
 import { expiresAt } from "./ttl.js";
-
-/** Bytes that one operation may copy to the thread. */
-const fetchedBytesMax = 256 * 1024 * 1024;
 
 /** Runs a job and returns its outcome. @param fetch blocks until the primary has responded */
 export function runDetached(
@@ -45,20 +43,7 @@ export function runDetached(
   fetch: (request: Uint8Array) => Uint8Array,
 ): Uint8Array {
   const job = longJob.decode(encoded);
-  let fetchedBytes = 0;
-  const view = new DetachedView(job, (request) => {
-    const response = fetch(fetchRequest.encode(request));
-    fetchedBytes += response.length;
-    if (fetchedBytes > fetchedBytesMax) {
-      throw new CacheError(
-        "ITEM_TOO_LARGE",
-        `the operation reads more than ${fetchedBytesMax} bytes`,
-      );
-    }
-    const fetched = fetchResponse.decode(response);
-    if (fetched.kind === "error") throw new CacheError(fetched.code, fetched.message);
-    return fetched;
-  });
+  const view = new DetachedView(job, new ReadAhead(fetch));
   try {
     return longOutcome.encode(view.outcome(program(job.call, view)));
   } catch (error) {
@@ -136,6 +121,7 @@ class DetachedView implements StepItems {
   readonly hasWaited: boolean;
   readonly hasPages = true;
   readonly mayDefer = false;
+  readonly expect: (keys: readonly Uint8Array[]) => void;
   readonly #isRead: boolean;
   readonly #fetch: (request: Fetch) => Fetched;
   readonly #entries = new Map<string, Entry>();
@@ -143,16 +129,16 @@ class DetachedView implements StepItems {
   readonly #owners = new Map<DraftPages, Uint8Array>();
   #bytes = 0;
   #awaits: StepWait | undefined;
-  #allowsManyKeys = false;
 
-  constructor(job: LongJob, fetch: (request: Fetch) => Fetched) {
+  constructor(job: LongJob, reads: ReadAhead) {
     this.namespace = job.namespace;
     this.key = job.key;
     this.now = job.now;
     this.last = job.last;
     this.hasWaited = job.hasWaited;
     this.#isRead = job.isRead;
-    this.#fetch = fetch;
+    this.#fetch = reads.fetch;
+    this.expect = (keys) => reads.expect(keys.filter((key) => checkKey(key) === undefined));
   }
 
   get(key: Uint8Array): StepItem | undefined {
@@ -207,6 +193,16 @@ class DetachedView implements StepItems {
     this.#awaits = wait;
   }
 
+  keys(cursor: number, looks: number, pattern: Uint8Array): StepKeys {
+    const stored = this.#fetch({ kind: "keys", cursor, looks, pattern });
+    if (stored.kind !== "keys") throw new CacheError("INTERNAL", "a scan has returned no keys");
+    this.expect(stored.keys);
+    return withOwnChanges(stored, pattern, {
+      find: (key) => this.#entries.get(byteText(key)),
+      all: () => this.#entries.values(),
+    });
+  }
+
   discard(): void {
     this.#entries.clear();
     this.#owners.clear();
@@ -215,7 +211,7 @@ class DetachedView implements StepItems {
   }
 
   allowManyKeys(): void {
-    this.#allowsManyKeys = true;
+    // Every step may use that many from cluster version 4.
   }
 
   awaitCopies(): void {
@@ -230,13 +226,7 @@ class DetachedView implements StepItems {
       const pages = value && entry.pages && this.#pageWrites(entry.pages);
       writes.push({ key, isDeleted, value, tags, expiresAt: expiry, pages });
     }
-    return {
-      kind: "done",
-      result,
-      writes,
-      awaits: this.#awaits,
-      allowsManyKeys: this.#allowsManyKeys,
-    };
+    return { kind: "done", result, writes, awaits: this.#awaits };
   }
 
   #pageWrites(pages: DraftPages): LongWrite["pages"] {
@@ -260,7 +250,7 @@ class DetachedView implements StepItems {
     const name = byteText(key);
     let entry = this.#entries.get(name);
     if (entry !== undefined) return entry;
-    demand(checkKey(key));
+    if (key.length > 0) demand(checkKey(key));
     if (this.#entries.size === limits.respWordsMax) throw tooManyKeys(limits.respWordsMax);
     entry = new Entry(key, this.#fetch);
     this.#entries.set(name, entry);
@@ -270,7 +260,7 @@ class DetachedView implements StepItems {
   #entryForWrite(key: Uint8Array): Entry {
     if (this.#isRead) throw readOnly();
     const entry = this.#entryOf(key);
-    const keysMax = this.#allowsManyKeys ? limits.longStepChangesMax : limits.stepChangesMax;
+    const keysMax = limits.longStepChangesMax;
     if (this.#entries.size > keysMax) throw tooManyKeys(keysMax);
     return entry;
   }

@@ -70,6 +70,10 @@ export class Draft implements StepItem {
     return live === none || this.hasDeleted ? 0 : this.#decision.namespace.order.frequency(live);
   }
 
+  get isReplaced(): boolean {
+    return this.change === "set" || this.change === "delete";
+  }
+
   /** The pages of the stored value, unless the step has replaced it. */
   get storedPages(): PagesOf | undefined {
     return this.exists && this.change !== "set" ? this.#storedExtras().kept.pages : undefined;

@@ -1,22 +1,33 @@
 // The items of one slot as an atomic operation (step) sees them. Changes go to drafts, so a step
 // that fails has no effect (PROTOCOL §16). Hot path: bench:mix.
 
-import { bytesEqual, byteText, utf8Length } from "../../base/bytes.js";
+import { bytesEqual, byteText, emptyBytes, utf8Length } from "../../base/bytes.js";
 import { demand } from "../../model/argument-check.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { GroupChange, PageChange, PagesOf } from "../../model/data-record.js";
 import type { StepRequest, TtlChoice } from "../../model/data-request.js";
+import { withAlias } from "../../model/empty-key.js";
 import type { Sequence, ShardTime, Slot } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import { longStepsSince } from "../../model/long-steps/signals.js";
 import { pagesId } from "../../model/page-key.js";
+import { walkEnd } from "../../model/shard-store.js";
 import { slotOf } from "../../model/slot.js";
-import type { StepItem, StepItems, StepPages, StepWait, StepWrite } from "../../model/step.js";
+import type {
+  StepItem,
+  StepItems,
+  StepKeys,
+  StepPages,
+  StepWait,
+  StepWrite,
+} from "../../model/step.js";
 import { none } from "../eviction/item-access.js";
 import { viewOf } from "../page-edits.js";
+import { keysFrom } from "../walk.js";
 import { type Decision, stillDirty, type Target } from "./decision.js";
 import { checkItemTags, checkKey, checkTtl, checkValue } from "./request-check.js";
 import { Draft } from "./step-draft.js";
+import { withOwnChanges } from "./step-keys.js";
 import { DraftPages, tooManyPages, type WrittenPage } from "./step-pages.js";
 
 /** The cluster version that introduced pages. */
@@ -47,7 +58,7 @@ export class StepView implements StepItems {
   #byKey: Map<string, Draft> | undefined;
   #lastUsed: Draft | undefined;
   #bytes = 0;
-  #keysMax: number = limits.stepChangesMax;
+  #keysMax: number;
   /** How many items were given new pages. */
   #paged = 0;
 
@@ -59,6 +70,7 @@ export class StepView implements StepItems {
     this.namespace = { name: request.namespace, config: namespace.config };
     this.key = request.key;
     this.last = last;
+    this.#keysMax = this.mayDefer ? limits.longStepChangesMax : limits.stepChangesMax;
     this.hasWaited = (request.waitedMs ?? 0) > 0;
     // ⚑ steps-keep-their-clock
     this.#behindMs = decision.state.past.behindMs(this.#slot);
@@ -117,6 +129,16 @@ export class StepView implements StepItems {
     return true;
   }
 
+  keys(cursor: number, looks: number, pattern: Uint8Array): StepKeys {
+    const { state, namespace, now } = this.#decision;
+    const query = { prefix: emptyBytes, pattern, looks, headBytes: 0 };
+    const { entries, to, reveals } = keysFrom(state, namespace, cursor % walkEnd, query, now);
+    this.#reveal(reveals);
+    const stored = { keys: entries.map(({ key }) => key), cursor: to < walkEnd ? to : 0 };
+    const used = { find: (key: Uint8Array) => this.#known(key), all: () => this.#drafts };
+    return withOwnChanges(stored, pattern, used);
+  }
+
   discard(): void {
     this.#drafts = [];
     this.#byKey = undefined;
@@ -132,7 +154,7 @@ export class StepView implements StepItems {
   }
 
   wait(wait: StepWait): void {
-    this.awaits = wait;
+    this.awaits = { ...wait, keys: wait.keys.map(withAlias) };
   }
 
   awaitCopies(): void {
@@ -202,7 +224,7 @@ export class StepView implements StepItems {
   #draftForWrite(key: Uint8Array): Draft {
     if (this.#request.isRead) throw readOnly();
     const draft = this.#draftOf(key);
-    if (this.#decision.state.dirty.has(this.#decision.namespace.id, key)) {
+    if (this.#decision.state.dirty.has(this.#decision.namespace.id, draft.key)) {
       throw new CacheError("ORIGIN_BUSY", stillDirty);
     }
     if (draft.change === undefined) this.#count(key.length);
@@ -212,12 +234,15 @@ export class StepView implements StepItems {
 
   #draftOf(key: Uint8Array): Draft {
     if (this.#lastUsed?.key === key) return this.#lastUsed;
-    const known =
-      this.#byKey === undefined
-        ? this.#drafts.find((draft) => bytesEqual(draft.key, key))
-        : this.#byKey.get(byteText(key));
-    this.#lastUsed = known ?? this.#add(key);
+    const stored = withAlias(key);
+    this.#lastUsed = this.#known(stored) ?? this.#add(stored);
     return this.#lastUsed;
+  }
+
+  #known(key: Uint8Array): Draft | undefined {
+    return this.#byKey === undefined
+      ? this.#drafts.find((draft) => bytesEqual(draft.key, key))
+      : this.#byKey.get(byteText(key));
   }
 
   #add(key: Uint8Array): Draft {

@@ -1,6 +1,7 @@
 // Changes of the cluster's settings and version, and the steps that change the lease.
 
 import { isCopies, isLease } from "../../model/cluster-settings.js";
+import { defaultNamespaceConfig } from "../../model/namespace-config.js";
 import type { Settings } from "../../model/settings.js";
 import { nextLeaseStep, withPatience } from "../lease/length.js";
 import type { Draft } from "../state/draft.js";
@@ -80,8 +81,18 @@ export function applyRaiseVersion(draft: Draft, command: RaiseVersion): CommandR
     draft.changeSettings({ ...draft.settings, autoBalance: true, autoSplit: true });
     noteEarlyNewcomers(draft);
   }
+  if (command.to === 4) liftElementCaps(draft);
   draft.note({ kind: "upgrade", reason: `cluster version ${command.to}: ${command.reason}` });
   return done(draft, command.to);
+}
+
+/** Long operations no longer block their node, so the former default cap has lost its purpose. */
+function liftElementCaps(draft: Draft): void {
+  for (const namespace of draft.namespaces.values()) {
+    if (namespace.config.maxStepElements !== defaultNamespaceConfig.maxStepElements) continue;
+    // Shards do not store this setting, so the config's version stays.
+    draft.putNamespace({ ...namespace, config: { ...namespace.config, maxStepElements: 0 } });
+  }
 }
 
 /** A cluster from before has no first primary left, since the program was replaced. */

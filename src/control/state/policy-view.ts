@@ -2,7 +2,7 @@
 // two states in the same terms.
 
 import { clusterSettingTexts, regionSettingTexts } from "../../model/cluster-settings.js";
-import { defaultNamespaceConfig } from "../../model/namespace-config.js";
+import { newNamespaceConfig } from "../../model/namespace-config.js";
 import { configTexts } from "../../model/namespace-schema.js";
 import {
   fieldChanges,
@@ -54,7 +54,7 @@ function changesOf<T>(
 }
 
 /** The size is always shown, since its default depends on the namespace. */
-const namespaceDefaults: SettingTexts = { ...configTexts(defaultNamespaceConfig), max_bytes: "" };
+const namespaceDefaults: SettingTexts = { ...configTexts(newNamespaceConfig), max_bytes: "" };
 
 function namespaceTexts(record: NamespaceRecord): SettingTexts {
   const { config } = record;

@@ -15,7 +15,6 @@ import { type DataRequest, type StepRequest, valueBytesOf } from "../../model/da
 import type { ShardTime } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import {
-  fetchRequest,
   fetchResponse,
   type LongOutcome,
   longJob,
@@ -210,11 +209,9 @@ export class LongSteps {
     const run = this.#options.stepRunner.start({
       job,
       fetch: (asked) => {
-        const found = inspect(waiting, startedAt, (_call, items) =>
-          fetchResponse.encode(reads.fetch(fetchRequest.decode(asked), items)),
-        );
+        const found = inspect(waiting, startedAt, (_call, items) => reads.serve(asked, items));
         if (!(found instanceof CacheError)) return found;
-        return fetchResponse.encode({ kind: "error", code: found.code, message: found.message });
+        return fetchResponse.encode([{ kind: "error", code: found.code, message: found.message }]);
       },
       done: (outcome) => {
         this.#running = undefined;

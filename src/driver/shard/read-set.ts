@@ -4,8 +4,16 @@
 
 import { byteText } from "../../base/bytes.js";
 import { CacheError } from "../../model/cache-error.js";
-import type { Fetch, Fetched, LongOutcome, LongWrite } from "../../model/long-steps/messages.js";
+import {
+  type Fetch,
+  type Fetched,
+  fetchRequest,
+  fetchResponse,
+  type LongOutcome,
+  type LongWrite,
+} from "../../model/long-steps/messages.js";
 import { pageNumberIn } from "../../model/page-key.js";
+import { slotOf } from "../../model/slot.js";
 import type { StepItem, StepItems, StepPages } from "../../model/step.js";
 
 /** `version` 0 = the key was absent. */
@@ -13,18 +21,41 @@ type Read = { readonly key: Uint8Array; readonly version: number; readonly expir
 
 /** Items up to this size are sent with their value. */
 const eagerBytesMax = 8192;
+/** A response ends with the read that exceeds this size. */
+const responseBytes = 512 * 1024;
 
 export class ReadSet {
   /** Whether an item was found changed, so that the operation has to restart. */
   hasConflict = false;
+  /** Whether the operation has listed keys, and so depends on all keys of its namespace. */
+  hasScanned = false;
   readonly #reads = new Map<string, Read>();
 
   has(key: Uint8Array): boolean {
-    return this.#reads.has(byteText(key));
+    return this.hasScanned || this.#reads.has(byteText(key));
   }
 
-  /** Serves a read. Encode the result at once. @throws {CacheError} on a conflict */
-  fetch(request: Fetch, items: StepItems): Fetched {
+  /** Serves the first read, and as many others as fit. @throws {CacheError} on a conflict */
+  serve(asked: Uint8Array, items: StepItems): Uint8Array {
+    const responses: Fetched[] = [];
+    let bytes = 0;
+    for (const request of fetchRequest.decode(asked)) {
+      // Read-ahead must not fail the operation for a key that it may never use.
+      const isAhead = responses.length > 0 && request.kind === "item";
+      if (isAhead && slotOf(request.key) !== slotOf(items.key)) break;
+      const response = this.#fetch(request, items);
+      responses.push(response);
+      bytes += "value" in response ? (response.value?.length ?? 0) : 0;
+      if (bytes > responseBytes) break;
+    }
+    return fetchResponse.encode(responses);
+  }
+
+  #fetch(request: Fetch, items: StepItems): Fetched {
+    if (request.kind === "keys") {
+      this.hasScanned = true;
+      return { kind: "keys", ...items.keys(request.cursor, request.looks, request.pattern) };
+    }
     const { key } = request;
     const item = items.get(key);
     const name = byteText(key);
@@ -53,7 +84,6 @@ export class ReadSet {
     // ⚑ long-step-validates-reads
     this.#validate(writes, items);
     if (outcome.kind === "error") throw new CacheError(outcome.code, outcome.message);
-    if (outcome.allowsManyKeys) items.allowManyKeys();
     if (outcome.awaits !== undefined) items.wait(outcome.awaits);
     // Before any write, which may replace the item that has the pages.
     const pages = writes.map((write) => write.pages && changedPages(write.pages, items));

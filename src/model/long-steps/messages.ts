@@ -39,9 +39,11 @@ const fetch = union({
   item: struct({ key: bytes }),
   value: struct({ key: bytes }),
   page: struct({ key: bytes, page: counter() }),
+  keys: struct({ cursor: counter(), looks: counter(), pattern: bytes }),
 });
 export type Fetch = ValueOf<typeof fetch>;
-export const fetchRequest = message(fetch);
+/** The thread needs the first. The others are read-ahead, and only some of them may get a response. */
+export const fetchRequest = message(list(fetch));
 
 const error = struct({ code: errorCode, message: text() });
 
@@ -57,10 +59,11 @@ const fetched = union({
     value: optional(bytes),
   }),
   contents: struct({ value: bytes }),
+  keys: struct({ keys: list(bytes), cursor: counter() }),
   error,
 });
 export type Fetched = ValueOf<typeof fetched>;
-export const fetchResponse = message(fetched);
+export const fetchResponse = message(list(fetched));
 
 /** The net effect of the operation on one key. */
 const write = struct({
@@ -82,7 +85,6 @@ const outcome = union({
     result: bytes,
     writes: list(write),
     awaits: optional(struct({ keys: list(bytes), line: text() })),
-    allowsManyKeys: flag,
   }),
   error,
 });

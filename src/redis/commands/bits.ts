@@ -60,7 +60,6 @@ function bitsBetween(
   value: Uint8Array,
   { from, to, unit }: { readonly from: number; readonly to: number; readonly unit: string },
 ): readonly [from: number, end: number] {
-  if (from < 0 && to < 0 && from > to) return [0, 0];
   if (!["", "BYTE", "BIT"].includes(unit)) throw new CommandError(syntaxError);
   const width = unit === "BIT" ? 1 : 8;
   const length = (value.length * 8) / width;
@@ -82,6 +81,7 @@ function bitcount(items: Items, words: Args): Reply {
   const value = items.text(key) ?? none;
   let count = 0;
   let [at, end] = bitsBetween(value, { from, to, unit: upper(unit) });
+  if (from < 0 && to < 0 && from > to) return 0;
   for (; at < end && (at & 7) !== 0; at++) count += bitAt(value, at);
   for (; at + 8 <= end; at += 8) count += bitsOf[value[at >>> 3] ?? 0] ?? 0;
   for (; at < end; at++) count += bitAt(value, at);

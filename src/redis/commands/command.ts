@@ -15,7 +15,7 @@ export type KeyIndexes =
   /**
    * The word at `count` says how many keys follow it. The result may go to one more, at `store`.
    */
-  | { readonly count: number; readonly store?: number }
+  | { readonly count: number; readonly store?: number; readonly step?: number }
   /** The first half of what stands behind the word STREAMS. */
   | { readonly half: "STREAMS" };
 
@@ -136,10 +136,11 @@ export function keyIndexesOf({ keys }: Described, words: Args): number[] {
   if ("count" in keys) {
     if (keys.store !== undefined) indexes.push(keys.store);
     const count = Number(textOf(words[keys.count] ?? new Uint8Array(0)));
-    const end = keys.count + 1 + (Number.isInteger(count) ? count : 0);
+    const { step = 1 } = keys;
+    const end = keys.count + 1 + (Number.isInteger(count) ? count * step : 0);
     // The command itself refuses a wrong number.
     if (end > words.length) return indexes;
-    for (let at = keys.count + 1; at < end; at++) indexes.push(at);
+    for (let at = keys.count + 1; at < end; at += step) indexes.push(at);
     return indexes;
   }
   const last = keys.last < 0 ? words.length + keys.last : Math.min(keys.last, words.length - 1);

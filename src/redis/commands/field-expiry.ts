@@ -1,17 +1,16 @@
-// Hash field TTL commands, such as HEXPIRE, HTTL and HPERSIST (see
+// Hash field TTL commands, such as HEXPIRE, HTTL, HGETEX and HSETEX (see
 // ../types/paged/expiring-hash.ts).
 
 import { emptyBytes } from "../../base/bytes.js";
 import type { Reply } from "../../resp/reply.js";
-import { type Args, bigintOf, CommandError, integerOf, textOf, upper } from "../types/args.js";
+import { type Args, textOf } from "../types/args.js";
 import type { Hash } from "../types/collection-access.js";
 import type { Items } from "../types/items.js";
 import { type Deadline, ExpiringHash } from "../types/paged/expiring-hash.js";
 import { type ItemCommand, itemCommands } from "./command.js";
+import { accessOptions, dateAt, expireOptions, fieldsOf } from "./field-options.js";
 
 const none = emptyBytes;
-/** The latest date that Redis takes, in milliseconds since 1970. */
-const wallMax = 2 ** 46 - 1;
 
 /** What a command answers for each field. */
 const outcomes = { absent: -2, endless: -1, unchanged: 0, changed: 1, deleted: 2 } as const;
@@ -24,59 +23,95 @@ const conditions = new Map<string, (given: number, present: number) => boolean>(
   ["LT", (given, present) => given < present],
 ]);
 
-/** The names behind `FIELDS count`. @throws {CommandError} when the words are malformed */
-function fieldsAt(words: Args, at: number, noCount: string): string[] {
-  if (upper(words[at]) !== "FIELDS") {
-    throw new CommandError("ERR Mandatory argument FIELDS is missing or not at the right position");
-  }
-  const count = Number(bigintOf(words[at + 1], noCount));
-  if (count < 1) throw new CommandError(noCount);
-  if (count !== words.length - at - 2) {
-    throw new CommandError("ERR The `numfields` parameter must match the number of arguments");
-  }
-  return words.slice(at + 2).map(textOf);
-}
-
-const noPositiveCount = "ERR Number of fields must be a positive integer";
-
 function deadlineIn(hash: Hash, field: string): Deadline | undefined {
   return hash instanceof ExpiringHash ? hash.deadlineOf(field) : undefined;
 }
 
+/** Gives a field that is there a deadline, or deletes it if that has passed. */
+function expireField(items: Items, hash: ExpiringHash, field: string, wall: number): number {
+  if (wall <= items.wall) return hash.delete(field) ? outcomes.deleted : outcomes.absent;
+  hash.setDeadline(field, { at: Math.floor(items.now) + wall - items.wall, wall });
+  return outcomes.changed;
+}
+
 function expire(unitMs: 1 | 1000, isDate: boolean): ItemCommand["run"] {
   return (items, words) => {
-    const [name = none, key = none, time, option] = words;
+    const [, key = none] = words;
     const isThere = items.hash(key).size > 0;
-    const given = integerOf(time);
-    if (given < 0) throw new CommandError("ERR invalid expire time, must be >= 0");
-    const wall = given * unitMs + (isDate ? 0 : items.wall);
-    if (wall > wallMax) {
-      throw new CommandError(`ERR invalid expire time in '${textOf(name).toLowerCase()}' command`);
-    }
-    const allows = conditions.get(upper(option));
-    const noCount = "ERR Parameter `numFields` should be greater than 0";
-    const fields = fieldsAt(words, allows === undefined ? 3 : 4, noCount);
+    const wall = dateAt(words, 2, { unitMs, isDate }, items.wall);
+    const { fields, condition } = expireOptions(words);
     if (!isThere) return fields.map(() => outcomes.absent);
     const hash = items.expiringHash(key);
-    const deadline = { at: Math.floor(items.now) + wall - items.wall, wall };
     const replies = fields.map((field) => {
       if (!hash.has(field)) return outcomes.absent;
       const present = hash.deadlineOf(field)?.wall ?? Number.POSITIVE_INFINITY;
-      if (allows?.(wall, present) === false) return outcomes.unchanged;
-      if (wall <= items.wall) return hash.delete(field) ? outcomes.deleted : outcomes.absent;
-      hash.setDeadline(field, deadline);
-      return outcomes.changed;
+      if (conditions.get(condition)?.(wall, present) === false) return outcomes.unchanged;
+      return expireField(items, hash, field, wall);
     });
     if (replies.some((outcome) => outcome > 0)) items.putHash(key, hash);
     return replies;
   };
 }
 
+function getAndDelete(items: Items, words: Args): Reply {
+  const [, key = none] = words;
+  const hash = items.hash(key);
+  const values = fieldsOf(words).map((field) => {
+    const value = hash.get(field)?.slice() ?? null;
+    if (value !== null) hash.delete(field);
+    return value;
+  });
+  if (values.some((value) => value !== null)) items.putHash(key, hash);
+  return values;
+}
+
+function getAndExpire(items: Items, words: Args): Reply {
+  const [, key = none] = words;
+  const present = items.hash(key);
+  const { fields, expiry } = accessOptions(words, "HGETEX", items.wall);
+  const hash = typeof expiry === "number" && present.size > 0 ? items.expiringHash(key) : present;
+  let event: string | undefined;
+  const values = fields.map(textOf).map((field) => {
+    const value = hash.get(field) ?? null;
+    if (value === null || !(hash instanceof ExpiringHash)) return value;
+    if (typeof expiry === "number") {
+      event = expireField(items, hash, field, expiry) === outcomes.deleted ? "hdel" : "hexpire";
+    } else if (expiry === "PERSIST" && hash.deadlineOf(field) !== undefined) {
+      hash.setDeadline(field, undefined);
+      event = "hpersist";
+    }
+    return value;
+  });
+  if (event === undefined) return values;
+  items.putHash(key, hash);
+  items.announce(key, event);
+  return values;
+}
+
+function setAndExpire(items: Items, words: Args): Reply {
+  const [, key = none] = words;
+  const { fields: pairs, expiry, condition } = accessOptions(words, "HSETEX", items.wall);
+  const hash = typeof expiry === "number" ? items.expiringHash(key) : items.hash(key);
+  const fields = pairs.filter((_, at) => at % 2 === 0).map(textOf);
+  const fails = (field: string): boolean => hash.has(field) === (condition === "FNX");
+  if (condition !== undefined && fields.some(fails)) return 0;
+  for (const [at, field] of fields.entries()) {
+    const value = pairs[2 * at + 1] ?? none;
+    if (expiry === "KEEPTTL") hash.update(field, value);
+    else hash.set(field, value);
+    if (typeof expiry === "number") expireField(items, hash as ExpiringHash, field, expiry);
+  }
+  items.putHash(key, hash);
+  items.announce(key, "hset");
+  if (typeof expiry === "number") items.announce(key, expiry > items.wall ? "hexpire" : "hdel");
+  return 1;
+}
+
 /** @param show what the client gets of a deadline */
 function timeLeft(show: (deadline: Deadline, now: number) => number): ItemCommand["run"] {
   return (items, words) => {
     const hash = items.hash(words[1] ?? none);
-    return fieldsAt(words, 2, noPositiveCount).map((field) => {
+    return fieldsOf(words).map((field) => {
       if (!hash.has(field)) return outcomes.absent;
       const deadline = deadlineIn(hash, field);
       return deadline === undefined ? outcomes.endless : Math.ceil(show(deadline, items.now));
@@ -87,7 +122,7 @@ function timeLeft(show: (deadline: Deadline, now: number) => number): ItemComman
 function persist(items: Items, words: Args): Reply {
   const [, key = none] = words;
   const hash = items.hash(key);
-  const replies = fieldsAt(words, 2, noPositiveCount).map((field) => {
+  const replies = fieldsOf(words).map((field) => {
     if (!hash.has(field)) return outcomes.absent;
     if (!(hash instanceof ExpiringHash) || !hash.deadlineOf(field)) return outcomes.endless;
     hash.setDeadline(field, undefined);
@@ -113,6 +148,13 @@ export const fieldExpiryCommands = itemCommands("hash", {
     { ...writes, run: expire(1, true) },
   ],
   hpersist: [-5, "Removes the TTL of fields.", { ...writes, run: persist }],
+  hgetdel: [-5, "Returns fields and deletes them.", { ...writes, run: getAndDelete }],
+  hgetex: [-5, "Returns fields and changes their TTL.", { ...writes, run: getAndExpire }],
+  hsetex: [
+    -6,
+    "Sets fields, with an optional condition and TTL.",
+    { ...writes, run: setAndExpire },
+  ],
   httl: [
     -5,
     "Returns the TTL of fields in seconds.",

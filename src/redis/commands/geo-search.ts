@@ -205,7 +205,11 @@ const aroundPoint: Syntax = {
 const aroundMember: Syntax = {
   keyAt: 1,
   optionsAt: 5,
-  head: (words, scores) => ({ centre: centreAt(scores, words[2]), area: circleAt(words, 3) }),
+  head: (words, scores) => ({
+    centre: centreAt(scores, words[2]),
+    // Redis does not read the radius if the key is missing.
+    area: scores.size === 0 ? { shape: { radius: 0 }, unit: 1 } : circleAt(words, 3),
+  }),
 };
 
 /** A search whose options may name a key for its result. */

@@ -17,6 +17,7 @@ import { setCommands } from "./sets.js";
 import { sortedSetAlgebraCommands } from "./sorted-set-algebra.js";
 import { sortedSetCommands } from "./sorted-sets.js";
 import { sortCommands } from "./sorting.js";
+import { streamDeleteCommands } from "./stream-deletes.js";
 import { streamGroupCommands } from "./stream-groups.js";
 import { streamInfoCommands } from "./stream-info.js";
 import { streamReadCommands } from "./stream-reads.js";
@@ -53,6 +54,7 @@ export const allItemCommands: readonly ItemCommand[] = [
   ...streamCommands,
   ...streamReadCommands,
   ...streamGroupCommands,
+  ...streamDeleteCommands,
   ...streamInfoCommands,
   ...taggedCommands,
 ];

@@ -49,6 +49,7 @@ export function scanItem<E>(
   const part = all.part(Number(cursor), count);
   // One call alone is never too much, but a transaction may have thousands.
   work.spend(Math.min(part.count, countMax, work.max), "scan outside of the transaction");
+  work.charge(Math.max(0, part.count - countMax));
   const page = Array.from(all.from(part.index, part.count), show);
   const chosen = page.filter(([name]) => pattern === undefined || matchesGlob(pattern, name));
   return [String(part.next), isBare ? chosen.map(([name]) => name) : chosen.flat()];

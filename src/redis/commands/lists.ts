@@ -132,6 +132,10 @@ function insert(items: Items, [, key = none, where, pivot = none, value = none]:
 
 function remove(items: Items, [, key = none, wanted, value = none]: Args): Reply {
   const count = integerOf(wanted);
+  if (bigintOf(wanted) === -(2n ** 63n)) {
+    const range = "between -9223372036854775807 and 9223372036854775807";
+    throw new CommandError(`ERR value is out of range, value must ${range}`);
+  }
   const list = items.list(key);
   const matchesMax = count === 0 ? list.size : Math.abs(count);
   const gone = search(items, list, { value, from: count < 0 ? "RIGHT" : "LEFT", matchesMax });

@@ -17,8 +17,11 @@ type Kind = "inter" | "union" | "diff";
 type Join = (a: number, b: number) => number;
 
 /** A sum of opposite infinities counts as 0, as in Redis. */
+const zeroIfNaN = (value: number): number => (Number.isNaN(value) ? 0 : value);
+const sum: Join = (a, b) => zeroIfNaN(a + b);
+
 const joins: Readonly<Record<string, Join>> = {
-  SUM: (a, b) => a + b || 0,
+  SUM: sum,
   MIN: Math.min,
   MAX: Math.max,
 };
@@ -52,7 +55,7 @@ function wishOf(
   { count, isStored }: { count: number; isStored: boolean },
 ): Wish {
   let weights: readonly number[] = [];
-  let join: Join = (a, b) => a + b || 0;
+  let join: Join = sum;
   let isScored = false;
   for (let at = 0; at < rest.length; at++) {
     const option = upper(rest[at]);
@@ -74,7 +77,7 @@ function wishOf(
 function compared(inputs: readonly Input[], kind: Kind, { weights, join }: Wish): SmallScores {
   const result = new SmallScores();
   const add = (member: string, score: number, at: number): void => {
-    const weighted = score * (weights[at] ?? 1) || 0;
+    const weighted = zeroIfNaN(score * (weights[at] ?? 1));
     const present = result.get(member);
     result.set(member, present === undefined ? weighted : join(present, weighted));
   };

@@ -41,10 +41,10 @@ function opened(items: Items, key: Uint8Array, name: string): Opened {
 }
 
 function acknowledge(items: Items, [, key = none, group = none, ...words]: Args): Reply {
-  const ids = words.map((word) => parsedId(word));
   const stream = openStream(items, key);
-  if (stream === undefined) return 0;
-  const groups = new Groups(stream);
+  const groups = stream && new Groups(stream);
+  if (stream === undefined || groups?.get(textOf(group)) === undefined) return 0;
+  const ids = words.map((word) => parsedId(word));
   const settled = ids.filter((id) => groups.settle(textOf(group), id)).length;
   if (settled > 0) storeStream(items, key, stream);
   return settled;
@@ -60,7 +60,8 @@ function pending(items: Items, words: Args): Reply {
   const minIdle = hasIdle ? integerOf(rest[1]) : 0;
   const [first, last, given, consumer] = hasIdle ? rest.slice(2) : rest;
   if (rest.length > 0 && given === undefined) throw new CommandError(syntaxError);
-  if (rest.length > (hasIdle ? 6 : 4)) throw new CommandError(syntaxError);
+  // Redis ignores words behind the consumer, up to this length.
+  if (rest.length > 6) throw new CommandError(syntaxError);
   const isSummary = rest.length === 0;
   const count = isSummary ? 0 : Math.max(0, integerOf(given));
   const [from, to] = isSummary
@@ -291,7 +292,11 @@ function changed(
       if (what === "CREATE" && group !== undefined) {
         throw new CommandError("BUSYGROUP Consumer Group name already exists");
       }
-      groups.put({ name, lastId, entriesRead });
+      groups.put({
+        name,
+        lastId,
+        entriesRead: entriesRead && Math.min(entriesRead, stream.entriesAdded),
+      });
       return ok;
     }
     case "DESTROY":

@@ -171,24 +171,24 @@ function readNew({ stream, groups, group, wanted, wall }: Reader): Reply[] {
 /** What the consumer was given and has not acknowledged. */
 function readOwn({ groups, group, wanted, wall, stream }: Reader, from: StreamId): Reply[] {
   const [name, count] = [wanted.consumer, countFor(stream, wanted)];
+  const { activeAt = -1, pending = 0 } = groups.consumer(group.name, name) ?? {};
   const own: Pending[] = [];
-  for (const one of groups.pendingFrom(group.name, from + 1n)) {
-    if (one.consumer === name && own.push(one) === count) break;
+  // The group's list also has the entries of all other consumers.
+  for (const one of pending === 0 ? [] : groups.pendingFrom(group.name, from + 1n)) {
+    if (one.consumer === name && own.push(one) === Math.min(count, pending)) break;
   }
   const replies: Reply[] = [];
   let room = replyBytes / wanted.keys.length;
-  for (const pending of own) {
-    const entry: StreamEntry | undefined = stream.entry(pending.id);
+  for (const one of own) {
+    const entry: StreamEntry | undefined = stream.entry(one.id);
     for (const { length } of entry?.fields ?? []) room -= length;
     if (room < 0 && replies.length > 0) break;
-    if (entry === undefined) replies.push([idText(pending.id), { kind: "no-list" }]);
+    if (entry === undefined) replies.push([idText(one.id), { kind: "no-list" }]);
     else {
       replies.push(entryReply(entry));
-      groups.putPending(group.name, { ...pending, givenAt: wall, times: pending.times + 1 });
+      groups.putPending(group.name, { ...one, givenAt: wall, times: one.times + 1 });
     }
   }
-  const existing = groups.consumer(group.name, name);
-  const { activeAt = -1, pending = 0 } = existing ?? {};
   groups.putConsumer(group.name, { name, seenAt: wall, activeAt, pending });
   return replies;
 }

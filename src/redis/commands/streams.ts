@@ -110,9 +110,9 @@ function range(isReverse: boolean) {
 }
 
 function remove(items: Items, [, key = none, ...words]: Args): Reply {
-  const ids = words.map((word) => parsedId(word));
   const stream = openStream(items, key);
   if (stream === undefined) return 0;
+  const ids = words.map((word) => parsedId(word));
   const removed = ids.filter((id) => stream.delete(id)).length;
   if (removed > 0) storeStream(items, key, stream);
   return removed;

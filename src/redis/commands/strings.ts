@@ -1,6 +1,6 @@
 // Redis string and counter commands, such as GET, SET, INCR and MGET.
 
-import { concatBytes, emptyBytes, utf8 } from "../../base/bytes.js";
+import { bytesEqual, concatBytes, emptyBytes, utf8 } from "../../base/bytes.js";
 import { ok, type Reply } from "../../resp/reply.js";
 import {
   type Args,
@@ -12,6 +12,7 @@ import {
   lifetimeOf,
   syntaxError,
   textOf,
+  unsupported,
   upper,
   wrongArity,
 } from "../types/args.js";
@@ -23,9 +24,12 @@ const none = emptyBytes;
 const infinite = "ERR increment would produce NaN or Infinity";
 const pairs = { first: 1, last: -1, step: 2 } as const;
 
+/** IFEQ or IFNE, with its argument. */
+type Comparison = { readonly isEqual: boolean; readonly value: Uint8Array };
+
 /** The options of SET, in any order. */
 export type SetOptions = {
-  readonly condition: "NX" | "XX" | undefined;
+  readonly condition: "NX" | "XX" | Comparison | undefined;
   readonly returnsOld: boolean;
   /** As a number: milliseconds from now; 0 or less = the time is over. */
   readonly ttl: Ttl;
@@ -54,19 +58,49 @@ function lifetime(
   throw new CommandError(`ERR invalid expire time in '${command}' command`);
 }
 
-/** @throws {CommandError} when the options are malformed or exclude each other */
-export function setOptions(words: Args, wall: number): SetOptions {
+/** The condition at an index; undefined = it is none, or contradicts an earlier one. */
+function conditionAt(
+  words: Args,
+  at: number,
+  earlier: SetOptions["condition"],
+): SetOptions["condition"] {
+  const [option, value] = [upper(words[at]), words[at + 1]];
+  if (option === "NX" || option === "XX")
+    return (earlier ?? option) === option ? option : undefined;
+  if ((option !== "IFEQ" && option !== "IFNE") || value === undefined) return undefined;
+  const isEqual = option === "IFEQ";
+  const fits =
+    earlier === undefined || (typeof earlier === "object" && earlier.isEqual === isEqual);
+  return fits ? { isEqual, value } : undefined;
+}
+
+/** @throws {CommandError} when a comparison finds another type */
+function holds(items: Items, key: Uint8Array, condition: SetOptions["condition"]): boolean {
+  if (condition === undefined) return true;
+  if (typeof condition === "string")
+    return (items.item(key) === undefined) === (condition === "NX");
+  const present = items.text(key);
+  return (present !== undefined && bytesEqual(present, condition.value)) === condition.isEqual;
+}
+
+/**
+ * @param from the index of the first option
+ * @throws {CommandError} when the options are malformed or exclude each other
+ */
+export function setOptions(words: Args, wall: number, from = 3, name = "set"): SetOptions {
   let condition: SetOptions["condition"];
   let returnsOld = false;
   let keeps = false;
   let time: { readonly word: Uint8Array | undefined; readonly unit: Unit } | undefined;
   let tags: string[] = [];
-  for (let at = 3; at < words.length; at++) {
+  for (let at = from; at < words.length; at++) {
     const option = upper(words[at]);
     const hasNext = at + 1 < words.length;
     const unit = units[option];
-    if ((option === "NX" || option === "XX") && (condition ?? option) === option) {
-      condition = option;
+    const given = unit === undefined ? conditionAt(words, at, condition) : undefined;
+    if (given !== undefined) {
+      condition = given;
+      if (typeof given === "object") at++;
     } else if (option === "GET") returnsOld = true;
     else if (option === "KEEPTTL" && time === undefined) keeps = true;
     else if (unit !== undefined && !keeps && time === undefined && hasNext) {
@@ -77,7 +111,7 @@ export function setOptions(words: Args, wall: number): SetOptions {
     } else throw new CommandError(syntaxError);
   }
   // A wrong option is told before a wrong time.
-  const ttl = time && lifetime(time.word, time.unit, "set", wall);
+  const ttl = time && lifetime(time.word, time.unit, name, wall);
   return { condition, returnsOld, ttl: ttl ?? (keeps ? "keep" : "default"), tags };
 }
 
@@ -86,11 +120,53 @@ export function set(items: Items, words: Args): Reply {
   const [, key = none, value = none] = words;
   const { condition, returnsOld, ttl, tags } = setOptions(words, items.wall);
   const old = returnsOld ? (items.text(key) ?? null) : null;
-  const exists = items.item(key) !== undefined;
-  if ((condition === "NX" && exists) || (condition === "XX" && !exists)) return old;
+  if (!holds(items, key, condition)) return old;
+  store(items, key, value, ttl, tags);
+  return returnsOld ? old : ok;
+}
+
+function store(
+  items: Items,
+  key: Uint8Array,
+  value: Uint8Array,
+  ttl: Ttl,
+  tags: SetOptions["tags"],
+): void {
   if (typeof ttl === "number" && ttl <= 0) items.remove(key);
   else items.put(key, value, typeof ttl === "number" ? boundedTtl(ttl) : ttl, tags);
-  return returnsOld ? old : ok;
+}
+
+function msetex(items: Items, words: Args): Reply {
+  const invalid = "ERR invalid numkeys value";
+  const count = Number(bigintOf(words[1], invalid));
+  if (count < 1 || count >= 2 ** 31) throw new CommandError(invalid);
+  const end = 2 + 2 * count;
+  if (end > words.length) throw new CommandError("ERR wrong number of key-value pairs");
+  const { condition, returnsOld, ttl, tags } = setOptions(words, items.wall, end, "msetex");
+  if (returnsOld || typeof condition === "object") throw new CommandError(syntaxError);
+  for (let at = 2; at < end; at += 2) if (!holds(items, words[at] ?? none, condition)) return 0;
+  for (let at = 2; at < end; at += 2)
+    store(items, words[at] ?? none, words[at + 1] ?? none, ttl, tags);
+  return 1;
+}
+
+function delex(items: Items, words: Args): Reply {
+  const [, key = none] = words;
+  if (words.length !== 2 && words.length !== 4) throw new CommandError(wrongArity("delex"));
+  if (words.length === 2) return items.invalidate(key) ? 1 : 0;
+  const kind = items.kind(key);
+  if (kind === "none") return 0;
+  if (kind !== "string") {
+    throw new CommandError("ERR Key should be of string type if conditions are specified");
+  }
+  if (/^IFD(?:EQ|NE)$/.test(upper(words[2]))) {
+    throw unsupported("ERR digests are not supported by Holdfast: use IFEQ or IFNE");
+  }
+  const condition = conditionAt(words, 2, undefined);
+  if (typeof condition !== "object") {
+    throw new CommandError("ERR Invalid condition. Use IFEQ, IFNE, IFDEQ, or IFDNE");
+  }
+  return holds(items, key, condition) && items.remove(key) ? 1 : 0;
 }
 
 function setFor(unit: Unit, command: string) {
@@ -220,6 +296,20 @@ export const stringCommands = itemCommands("string", {
       },
     },
   ],
+  delex: [
+    -2,
+    "Deletes a key, optionally if its string has a value or not.",
+    { writes: true, run: delex },
+  ],
+  delifeq: [
+    3,
+    "Deletes a string if it has a value.",
+    {
+      writes: true,
+      run: (items, [, key = none, value = none]) =>
+        holds(items, key, { isEqual: true, value }) && items.remove(key) ? 1 : 0,
+    },
+  ],
   getex: [-2, "Returns a string and changes its time to live.", { writes: true, run: getex }],
   append: [
     3,
@@ -309,6 +399,11 @@ export const stringCommands = itemCommands("string", {
         return ok;
       },
     },
+  ],
+  msetex: [
+    -4,
+    "Sets several strings in one slot, with an optional condition and TTL.",
+    { writes: true, keys: { count: 1, step: 2 }, run: msetex },
   ],
   msetnx: [
     -3,

@@ -94,8 +94,8 @@ function pushThird(state: LuaState, reply: Rare, mode: ScriptMode): void {
     lua.lua_newtable(state);
     lua.lua_pushnumber(state, reply.value);
     lua.lua_setfield(state, -2, utf8("double"));
-  } else if (reply.kind === "map" || reply.kind === "set") {
-    const entries = reply.kind === "map" ? reply.entries : reply.items.map((one) => [one] as const);
+  } else if (reply.kind === "map" || reply.kind === "rows" || reply.kind === "set") {
+    const entries = reply.kind === "set" ? reply.items.map((one) => [one] as const) : reply.entries;
     lua.lua_newtable(state);
     lua.lua_newtable(state);
     for (const [key, value] of entries) {
@@ -104,7 +104,7 @@ function pushThird(state: LuaState, reply: Rare, mode: ScriptMode): void {
       else pushReply(state, value, mode);
       lua.lua_settable(state, -3);
     }
-    lua.lua_setfield(state, -2, utf8(reply.kind));
+    lua.lua_setfield(state, -2, utf8(reply.kind === "set" ? "set" : "map"));
   } else pushRare(state, reply, mode);
 }
 
@@ -128,7 +128,7 @@ export function replyAt(state: LuaState, index: number, mode: ScriptMode, depth 
   makeRoom(state);
   switch (lua.lua_type(state, index)) {
     case lua.LUA_TNUMBER:
-      return Math.trunc(lua.lua_tonumber(state, index)) || 0;
+      return integerReply(lua.lua_tonumber(state, index));
     case lua.LUA_TSTRING:
       // No copy: strings never change, and a table may hold one of them many times.
       return lua.lua_tostring(state, index) ?? new Uint8Array(0);
@@ -145,6 +145,13 @@ export function replyAt(state: LuaState, index: number, mode: ScriptMode, depth 
     default:
       return null;
   }
+}
+
+/** As C converts a double: what 64 bits cannot hold becomes their smallest value. */
+function integerReply(value: number): number | bigint {
+  const whole = Math.trunc(value);
+  if (Number.isSafeInteger(whole)) return whole || 0;
+  return Math.abs(whole) < 2 ** 63 ? BigInt(whole) : -(2n ** 63n);
 }
 
 const tagNames = ["err", "ok", "double", "map", "set", "big_number", "verbatim_string"] as const;

@@ -41,7 +41,8 @@ export function withPrefix(message: string, prefix: string): string {
 export const wrongType = "WRONGTYPE Operation against a key holding the wrong kind of value";
 export const syntaxError = "ERR syntax error";
 export const crossSlot =
-  "CROSSSLOT Keys in request don't hash to the same slot; give them a common {tag}";
+  "CROSSSLOT Keys in request don't hash to the same slot; give them a common {tag}, " +
+  "or use a namespace with one_slot=true";
 
 /** Up to this length, a loop converts faster than a Buffer does. */
 const shortMax = 48;

@@ -5,7 +5,7 @@ import { DecodeError } from "../../base/binary.js";
 import type { Random } from "../../base/random.js";
 import { limits } from "../../model/limits.js";
 import { slotOf } from "../../model/slot.js";
-import type { StepItem, StepItems, StepWrite } from "../../model/step.js";
+import type { StepItem, StepItems, StepKeys, StepWrite } from "../../model/step.js";
 import { bytesOf, CommandError, crossSlot, textOf, unsupported, wrongType } from "./args.js";
 import {
   type Elements,
@@ -43,7 +43,7 @@ import { Work } from "./work.js";
 
 /** Larger collections are in pages: decoding this much takes as long as changing some pages. */
 const wholeBytesMax = 1536;
-/** The most bytes that a collection may have to be brought into pages. */
+/** Below cluster version 4: the most bytes that a collection may have to be brought into pages. */
 const newBytesMax = limits.stepBytesMax * 0.8;
 
 /** `keep` = as the present value has, or the namespace's default for a new one. */
@@ -187,6 +187,14 @@ export class Items {
   /** See {@link StepItems.awaitCopies}. */
   awaitCopies(): void {
     this.#items.awaitCopies();
+  }
+
+  /** See {@link StepItems.keys}. */
+  keys(cursor: number, looks: number, pattern: Uint8Array): StepKeys {
+    this.work.charge(looks / 4);
+    const page = this.#items.keys(cursor, looks, pattern);
+    this.work.spend(page.keys.length, "scan outside of the script");
+    return page;
   }
 
   item(key: Uint8Array): StepItem | undefined {

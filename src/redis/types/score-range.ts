@@ -14,6 +14,8 @@ export type RangeWish = {
   readonly limit?: { readonly offset: number; readonly count: number } | undefined;
 };
 
+const decimal = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?$/i;
+
 /** @throws {CommandError} with `failure` when the word is no number */
 export function scoreOf(
   word: Uint8Array | undefined,
@@ -25,8 +27,7 @@ export function scoreOf(
   const infinite = /^([+-]?)inf(?:inity)?$/i.exec(text);
   if (infinite !== null)
     return infinite[1] === "-" ? Number.NEGATIVE_INFINITY : Number.POSITIVE_INFINITY;
-  const isNumber = /^[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?$/i.test(text);
-  const value = isNumber ? Number(text) : Number.NaN;
+  const value = decimal.test(text) ? Number(text) : Number.NaN;
   // Numbers that are too large or too small are refused, not rounded.
   const isRounded = value === 0 && /^[^e]*[1-9]/i.test(text);
   if (Number.isFinite(value) && !isRounded) return value;
@@ -37,8 +38,13 @@ type Bound<T> = { readonly value: T; readonly isOpen: boolean };
 
 function scoreBound(word: Uint8Array | undefined): Bound<number> {
   const isOpen = word?.[0] === "(".charCodeAt(0);
-  const failure = "ERR min or max is not a float";
-  return { value: scoreOf(isOpen ? word?.subarray(1) : word, failure), isOpen };
+  const number = isOpen ? word?.subarray(1) : word;
+  const short = shortInteger(number);
+  if (short !== undefined) return { value: short, isOpen };
+  // Unlike a score, a bound may be empty, or be rounded to zero or infinity.
+  const text = number === undefined ? "" : textOf(number);
+  if (text === "" || decimal.test(text)) return { value: Number(text), isOpen };
+  return { value: scoreOf(number, "ERR min or max is not a float"), isOpen };
 }
 
 /** undefined = beyond all names in this direction. */

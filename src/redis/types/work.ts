@@ -18,7 +18,6 @@ export const usualSlice = 4096;
 const bytesPerElement = 4096;
 
 export class Work {
-  /** The namespace's `max_step_elements`. */
   readonly max: number;
   #spent = 0;
   #bytes = 0;
@@ -27,8 +26,9 @@ export class Work {
 
   #sliceLeft: number;
 
+  /** @param max the namespace's `max_step_elements`; 0 = none */
   constructor(max: number, slice = Number.POSITIVE_INFINITY) {
-    this.max = max;
+    this.max = max || Number.POSITIVE_INFINITY;
     this.#sliceLeft = slice;
   }
 

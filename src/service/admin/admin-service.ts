@@ -13,8 +13,8 @@ import { CacheError } from "../../model/cache-error.js";
 import { needsVersion } from "../../model/cluster-version.js";
 import { isNodeId, type NodeId, type ShardId } from "../../model/ids.js";
 import {
-  defaultNamespaceConfig,
   type NamespaceConfig,
+  newNamespaceConfigAt,
   tooNewIn,
 } from "../../model/namespace-config.js";
 import {
@@ -208,7 +208,8 @@ export class AdminService {
     respond: (changed: Changed) => void,
   ): void {
     const problem = namespaceNameProblem(request.name);
-    const parsed = this.#configOf(request.config, defaultNamespaceConfig);
+    const defaults = newNamespaceConfigAt(this.#node.state.clusterVersion);
+    const parsed = this.#configOf(request.config, defaults);
     if (problem !== undefined) respond(refusedChange("INVALID_ARGUMENT", problem));
     else if (!parsed.ok) respond(parsed);
     else {

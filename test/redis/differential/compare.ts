@@ -31,9 +31,12 @@ const textsOf = (reply: Reply | undefined): string[] =>
     typeof item === "string" && item.startsWith("$") ? item.slice(1) : [],
   );
 
-/** Redis gets SET for HOLDFAST.SET, which is the same command when it has no tags. */
-const forRedis = (command: Command): Command =>
-  nameOf(command) === "HOLDFAST.SET" ? ["SET", ...command.slice(1)] : command;
+/** Redis gets its own equivalent of HOLDFAST.SET without tags, and of Valkey's DELIFEQ. */
+function forRedis(command: Command): Command {
+  if (nameOf(command) === "HOLDFAST.SET") return ["SET", ...command.slice(1)];
+  if (nameOf(command) !== "DELIFEQ") return command;
+  return ["DELEX", ...command.slice(1, 2), "IFEQ", ...command.slice(2)];
+}
 
 async function readsOf(redis: Connection, key: string): Promise<Command[]> {
   const [type, head, fieldNames] = await redis.send([

@@ -10,7 +10,6 @@ import { documentedDifferences } from "./documented-differences.js";
 import { generateEpisode } from "./episodes.js";
 import { exemptionsOf } from "./exemptions.js";
 import { families, generators } from "./generators.js";
-import { knownDifferences } from "./known-differences.js";
 import { regressions } from "./regressions.js";
 import { report } from "./report.js";
 import { redis8, type Servers, startServers } from "./servers.js";
@@ -25,7 +24,7 @@ const { DIFFERENTIAL_SEEDS: givenSeeds, DIFFERENTIAL_EPISODES: givenEpisodes } =
 const seeds = (givenSeeds ?? "1").split(",").map(wholeNumber);
 const episodesPerFamily = wholeNumber(givenEpisodes ?? "5");
 
-const listed = Object.entries({ ...knownDifferences, ...documentedDifferences });
+const listed = Object.entries(documentedDifferences);
 const exemptions = exemptionsOf(listed.map(([, difference]) => difference));
 
 it("has a generator for every command on items, and for no other", () => {

@@ -4,7 +4,7 @@
 export const wholeScan = "5000";
 
 const expiry = "EX seconds | PX millis | EXAT date | PXAT datems";
-const set = `(string | counter) value [NX | XX] [GET] [${expiry} | KEEPTTL]`;
+const set = `(string | counter) value [NX | XX | (IFEQ | IFNE) value] [GET] [${expiry} | KEEPTTL]`;
 const condition = "[NX | XX | GT | LT]";
 const fields = "FIELDS #{element}";
 const scan = `0 [MATCH glob] COUNT ${wholeScan}`;
@@ -33,6 +33,8 @@ export const generators: Readonly<Record<string, string>> = {
   psetex: "string millis value",
   getset: "string value | counter integer",
   getdel: "string | counter",
+  delex: "string [(IFEQ | IFNE) value]",
+  delifeq: "string value",
   getex: `string [${expiry} | PERSIST]`,
   append: "string value",
   strlen: "string | counter",
@@ -47,6 +49,7 @@ export const generators: Readonly<Record<string, string>> = {
   incrbyfloat: "float fraction | counter 0",
   mget: "{string | counter}",
   mset: "{string (text | value)}",
+  msetex: `(1 string value | 2 string value string text) [NX | XX] [${expiry} | KEEPTTL]`,
   msetnx: "{string value}",
   lcs: "string string [LEN | IDX [MINMATCHLEN count] [WITHMATCHLEN]]",
   "holdfast.set": set,
@@ -107,6 +110,10 @@ export const generators: Readonly<Record<string, string>> = {
   hexpireat: `hash date ${condition} ${fields}`,
   hpexpireat: `hash datems ${condition} ${fields}`,
   hpersist: `hash ${fields}`,
+  hgetdel: `hash ${fields}`,
+  hgetex: `hash [${expiry} | PERSIST] ${fields}`,
+  hsetex: `hash [FNX | FXX] [${expiry} | KEEPTTL]
+    FIELDS (1 element value | 2 element value element value)`,
   httl: `hash ${fields}`,
   hpttl: `hash ${fields}`,
   hexpiretime: `hash ${fields}`,
@@ -215,6 +222,8 @@ export const generators: Readonly<Record<string, string>> = {
     | SETID stream group (id | 0 | $) [ENTRIESREAD count] | DESTROY stream group
     | (CREATECONSUMER | DELCONSUMER) stream group consumer`,
   xack: "stream group {id}",
+  xackdel: "stream group [KEEPREF | DELREF | ACKED] IDS #{id}",
+  xdelex: "stream [KEEPREF | DELREF | ACKED] IDS #{id}",
   xpending: "stream group [[IDLE idle] from to count [consumer]]",
   xclaim: "stream group consumer idle {oldid} [RETRYCOUNT count] [FORCE] [JUSTID] [LASTID id]",
   xautoclaim: "stream group consumer idle from [COUNT count] [JUSTID]",

@@ -1,7 +1,89 @@
 // Differences that have been fixed.
-import { type Case, direct, times } from "./cases.js";
+import { type Case, direct, listOf, script, times, transaction } from "./cases.js";
+import { databases } from "./servers.js";
+
+const sketches = times(365, (n) => `h${n}`);
 
 export const regressions: Readonly<Record<string, Case>> = {
+  "the empty key works in a sharded database": {
+    database: databases.sharded,
+    steps: [
+      direct(["SET", "", "v"], ["GET", ""], ["MGET", "", "k"], ["DEL", "", "k"], ["INCR", ""]),
+      transaction([
+        ["DEL", ""],
+        ["HSET", "", "f", "v"],
+      ]),
+    ],
+  },
+  "commands process more than 20,000 elements": {
+    steps: [
+      direct(listOf(20_001), "SORT list LIMIT 0 1", "LREM list 0 17", "DEL list"),
+      direct(["SADD", "s", ...times(20_001, String)], "SUNIONSTORE t s none", "DEL s t"),
+      direct(
+        ["ZADD", "z", ...times(40_002, (n) => [`${n}`, `${n}`])],
+        "ZREMRANGEBYSCORE z 0 20000",
+        "DEL z",
+      ),
+      direct(
+        ...sketches.map((key) => `PFADD ${key} x`),
+        ["PFCOUNT", ...sketches],
+        ["DEL", ...sketches],
+      ),
+    ],
+  },
+  "MSET writes 5,000 keys with one hash tag": {
+    database: databases.sharded,
+    steps: [
+      direct(
+        ["MSET", ...times(5000, (n) => [`{k}${n}`, "v"])],
+        ["DEL", ...times(4999, (n) => `{k}${n}`)],
+      ),
+    ],
+  },
+  "a transaction has 17,000 commands": { steps: [transaction(times(17_000, () => "INCR n"))] },
+  "scripts list keys, including their own changes": {
+    steps: [
+      direct("MSET a1 v a2 v b v"),
+      script(
+        "KEYS b*",
+        "KEYS",
+        "SCAN 0 MATCH a2 COUNT 5000",
+        "SCAN x",
+        "SCAN 0 COUNT 5000 TYPE set",
+      ),
+      direct([
+        "EVAL",
+        "redis.call('DEL', 'a1', 'a2') redis.call('SADD', 'a3', 1) return redis.call('KEYS', 'a*')",
+        "0",
+      ]),
+    ],
+  },
+  "scripts publish to shard channels": { steps: [script("SPUBLISH channel message", "PUBLISH a")] },
+  "a script returns integers above 2^53 exactly": {
+    steps: [script("INCRBY n 4611686018427387904")],
+  },
+  "XREAD gives a script a RESP3 map": {
+    protocol: 3,
+    steps: [direct("XADD s 1-0 f v"), script("XREAD STREAMS s 0"), direct("DEL s")],
+  },
+  "a script gets its own errors for subcommands": {
+    steps: [script("MEMORY USAGE", "XINFO BOGUS")],
+  },
+  "a group has read no more entries than were added": {
+    steps: [
+      direct("XADD s 1-0 f v", "XGROUP CREATE s g 0 ENTRIESREAD 95", "XINFO GROUPS s", "DEL s"),
+    ],
+  },
+  "a weighted score keeps the sign of zero": {
+    steps: [direct("ZADD z -1 m", "ZUNION 1 z WEIGHTS 0 WITHSCORES")],
+  },
+  "arguments at the edges are accepted or rejected alike": {
+    steps: [
+      direct("SET k a", "BITPOS k 0 -3 -9", "ZCOUNT z ( 1e400", "LREM l -9223372036854775808 a"),
+      direct("XDEL s x", "XACK s g x", "HEXPIRE h 100 FIELDS 2 f", "HEXPIRE h 100 BOGUS 1 f"),
+      direct("XGROUP CREATE s g 0 MKSTREAM", "XPENDING s g - + 1 ann BOGUS", "DEL s"),
+    ],
+  },
   "members with a long common prefix keep the tree shallow": {
     steps: [direct(["ZADD", "z", ...times(300, (n) => ["0", `${"p".repeat(4100)}${n}`])])],
   },

@@ -5,50 +5,32 @@ import { emptyBytes } from "../../../base/bytes.js";
 import { CacheError } from "../../../model/cache-error.js";
 import { literalPrefix, matchesGlob } from "../../../model/glob.js";
 import { keyIndexesOf } from "../../../redis/commands/command.js";
+import { scanOptions } from "../../../redis/commands/key-scan.js";
 import {
   type Args,
   bytesOf,
   CommandError,
-  integerOf,
   syntaxError,
   textOf,
   upper,
   wrongArity,
 } from "../../../redis/types/args.js";
-import type { ValueKind } from "../../../redis/types/collections.js";
 import { errorReply, ok, type Reply } from "../../../resp/reply.js";
 import { cursorAt } from "../../../service/key-scan.js";
 import { type Client, type Command, clientCommands, isClientCommand } from "../client.js";
 import { errorOf } from "../data.js";
-import { everyKeyOf, type KeyFilter } from "../keyspace.js";
+import { everyKeyOf } from "../keyspace.js";
 
 const none = emptyBytes;
 
-function scanFilter(words: Args): { readonly filter: KeyFilter; readonly count: number } {
-  let { pattern, kind }: { pattern: Uint8Array; kind: ValueKind | undefined } = everyKeyOf;
-  let count = 10;
-  for (let at = 2; at < words.length; at += 2) {
-    const value = words[at + 1];
-    const option = upper(words[at]);
-    if (value === undefined) throw new CommandError(syntaxError);
-    if (option === "MATCH") pattern = value;
-    else if (option === "COUNT") count = integerOf(value);
-    else if (option === "TYPE") kind = textOf(value).toLowerCase() as ValueKind;
-    else throw new CommandError(syntaxError);
-  }
-  if (count < 1) throw new CommandError(syntaxError);
-  return { filter: { pattern, kind, prefix: literalPrefix(pattern) }, count };
-}
-
 async function scan(client: Client, words: Args): Promise<Reply> {
-  const text = textOf(words[1] ?? none);
-  const cursor = Number(text);
-  if (!/^\d{1,16}$/.test(text) || !Number.isSafeInteger(cursor)) {
-    return errorReply("ERR invalid cursor");
-  }
-  const { filter, count } = scanFilter(words);
+  const { cursor, count, ...options } = scanOptions(words);
+  const filter = { ...options, prefix: literalPrefix(options.pattern) };
   const page = await client.services.keyspace.scan(client, cursor, count, filter);
-  return page instanceof CacheError ? errorOf(page) : [String(page.cursor), page.keys];
+  if (page instanceof CacheError) return errorOf(page);
+  const { keys, kinds } = page;
+  const shown = kinds ? keys.flatMap((key, at) => [key, kinds[at] ?? "none"]) : keys;
+  return [String(page.cursor), shown];
 }
 
 async function flush(client: Client, words: Args, all: readonly string[]): Promise<Reply> {

@@ -18,6 +18,10 @@ import type { PageTree, PathSpot } from "./page-tree.js";
 import { bytesOfScore, scoreIn, scoreOrder, scoreOrderBytes } from "./score-bytes.js";
 import type { Trees } from "./trees.js";
 
+const pageNumbers = 2 ** 32;
+const scanRestartsMax = 6;
+const scanPart = { elementsMax: 100_000, pagesMax: 2048 };
+
 /** What all collections with names have in common: entries in the order of these. */
 class PagedNames {
   readonly trees: Trees;
@@ -59,14 +63,26 @@ class PagedNames {
     this.#lastSought = undefined;
   }
 
-  /** Whole pages, since the cursor names one: changes in between move entries to other indexes. */
+  /**
+   * Whole pages, since the cursor names one: changes in between move entries to other indexes.
+   *
+   * If that page is gone, it was joined with another or the collection was rebuilt, so the scan
+   * starts again. The cursor counts these restarts, and each makes the parts larger. A scan thus
+   * ends even if the collection is rebuilt more often than a client could walk it.
+   */
   part(cursor: number, count: number): ScanPart {
     const { tree } = this;
-    // A page that is gone was joined with another one, so everything is looked at once more.
-    const index = cursor === 0 ? 0 : (tree.indexOf(cursor - 1) ?? 0);
+    const found = cursor === 0 ? 0 : tree.indexOf((cursor - 1) % pageNumbers);
+    const earlier = cursor === 0 ? 0 : Math.floor((cursor - 1) / pageNumbers);
+    const restarts = Math.min(earlier + (found === undefined ? 1 : 0), scanRestartsMax);
+    const index = found ?? 0;
+    const wanted = Math.min(count * 8 ** restarts, scanPart.elementsMax);
     let end = index;
-    while (end < tree.size && end - index < count) end += tree.leafAt(end).rest;
-    const next = end < tree.size ? tree.leafAt(end).page + 1 : 0;
+    for (let pages = 0; pages < scanPart.pagesMax; pages++) {
+      if (end >= tree.size || end - index >= wanted) break;
+      end += tree.leafAt(end).rest;
+    }
+    const next = end < tree.size ? restarts * pageNumbers + tree.leafAt(end).page + 1 : 0;
     return { index, count: end - index, next };
   }
 }

@@ -1,0 +1,85 @@
+// The reads of a long operation from its primary. Each round trip between the threads takes as long
+// as hundreds of reads, so one that follows a pattern also fetches what is likely to come next.
+
+import { byteText } from "../../base/bytes.js";
+import { CacheError } from "../../model/cache-error.js";
+import {
+  type Fetch,
+  type Fetched,
+  fetchRequest,
+  fetchResponse,
+} from "../../model/long-steps/messages.js";
+
+/** Bytes that one operation may copy to the thread. */
+const fetchedBytesMax = 256 * 1024 * 1024;
+const itemsAtOnce = 256;
+const pagesAtOnce = 64;
+
+export class ReadAhead {
+  readonly #ask: (request: Uint8Array) => Uint8Array;
+  #bytes = 0;
+  /** Responses that have not been used yet. */
+  readonly #early = new Map<string, Fetched>();
+  readonly #asked = new Set<string>();
+  /** For each expected key, the list that named it last and its index there. */
+  readonly #expected = new Map<string, readonly [keys: readonly Uint8Array[], at: number]>();
+  /** Round trips for the pages of each key. */
+  readonly #pageMisses = new Map<string, number>();
+
+  /** @param ask blocks until the primary has responded */
+  constructor(ask: (request: Uint8Array) => Uint8Array) {
+    this.#ask = ask;
+  }
+
+  expect(keys: readonly Uint8Array[]): void {
+    if (keys.length < 2) return;
+    for (const [at, key] of keys.entries()) this.#expected.set(byteText(key), [keys, at]);
+  }
+
+  /** @throws {CacheError} on a conflict, or when the operation reads too much */
+  readonly fetch = (request: Fetch): Fetched => {
+    const name = nameOf(request);
+    const early = this.#early.get(name);
+    if (early !== undefined && this.#early.delete(name)) return early;
+    const requests = [request];
+    this.#asked.add(name);
+    for (const next of this.#following(request)) {
+      const nextName = nameOf(next);
+      if (!this.#asked.has(nextName)) requests.push(next);
+    }
+    const response = this.#ask(fetchRequest.encode(requests));
+    this.#bytes += response.length;
+    if (this.#bytes > fetchedBytesMax) {
+      const text = `the operation reads more than ${fetchedBytesMax} bytes`;
+      throw new CacheError("ITEM_TOO_LARGE", text);
+    }
+    const [first, ...others] = fetchResponse.decode(response);
+    if (first === undefined) throw new CacheError("INTERNAL", "a read has had no response");
+    if (first.kind === "error") throw new CacheError(first.code, first.message);
+    for (const [at, one] of others.entries()) {
+      const nextName = nameOf(requests[at + 1] ?? request);
+      this.#asked.add(nextName);
+      this.#early.set(nextName, one);
+    }
+    return first;
+  };
+
+  #following(request: Fetch): Fetch[] {
+    if (request.kind === "item") {
+      const [keys, at] = this.#expected.get(byteText(request.key)) ?? [[], 0];
+      return keys.slice(at + 1, at + itemsAtOnce).map((key) => ({ kind: "item", key }));
+    }
+    if (request.kind !== "page") return [];
+    // The more pages it has needed, the more it will. They are numbered in order of creation.
+    const misses = this.#pageMisses.get(byteText(request.key)) ?? 0;
+    this.#pageMisses.set(byteText(request.key), misses + 1);
+    const length = Math.min(misses >> 3, pagesAtOnce);
+    const first = request.page - (request.page % (length || 1));
+    return Array.from({ length }, (_, at) => ({ ...request, page: first + at }));
+  }
+}
+
+function nameOf(request: Fetch): string {
+  if (request.kind === "keys") return "";
+  return `${request.kind === "page" ? request.page : request.kind} ${byteText(request.key)}`;
+}

@@ -1,0 +1,139 @@
+// Parses the arguments of the hash commands that name their fields behind `FIELDS count`.
+
+import { emptyBytes } from "../../base/bytes.js";
+import {
+  type Args,
+  bigintOf,
+  CommandError,
+  type GivenTime,
+  integerOf,
+  textOf,
+  upper,
+} from "../types/args.js";
+
+type Unit = Pick<GivenTime, "unitMs" | "isDate">;
+
+/** The latest date that Redis takes, in milliseconds since 1970. */
+const wallMax = 2 ** 46 - 1;
+
+const units = new Map<string, Unit>([
+  ["EX", { unitMs: 1000, isDate: false }],
+  ["PX", { unitMs: 1, isDate: false }],
+  ["EXAT", { unitMs: 1000, isDate: true }],
+  ["PXAT", { unitMs: 1, isDate: true }],
+]);
+
+/** The time at an index, in milliseconds since 1970. @throws {CommandError} when it is invalid */
+export function dateAt(words: Args, at: number, { unitMs, isDate }: Unit, now: number): number {
+  const given = integerOf(words[at]);
+  if (given < 0) throw new CommandError("ERR invalid expire time, must be >= 0");
+  const wall = given * unitMs + (isDate ? 0 : now);
+  if (wall <= wallMax) return wall;
+  const name = textOf(words[0] ?? emptyBytes).toLowerCase();
+  throw new CommandError(`ERR invalid expire time in '${name}' command`);
+}
+
+/** The fields of a command without options. @throws {CommandError} when it is malformed */
+export function fieldsOf(words: Args): string[] {
+  if (upper(words[2]) !== "FIELDS") {
+    throw new CommandError("ERR Mandatory argument FIELDS is missing or not at the right position");
+  }
+  const noCount = "ERR Number of fields must be a positive integer";
+  const count = Number(bigintOf(words[3], noCount));
+  if (count < 1) throw new CommandError(noCount);
+  if (count !== words.length - 4) {
+    throw new CommandError("ERR The `numfields` parameter must match the number of arguments");
+  }
+  return words.slice(4).map(textOf);
+}
+
+type Syntax = {
+  readonly from: number;
+  /** Words for each field. */
+  readonly width: 1 | 2;
+  readonly noCount: string;
+  /** Reads the option at an index. Returns how many words it has; 0 = it is unknown. */
+  readonly option: (name: string, at: number) => number;
+};
+
+/** The words behind `FIELDS count`, which may stand anywhere among the options. */
+function amongOptions(words: Args, { from, width, noCount, option }: Syntax): Args {
+  let fields: Args | undefined;
+  for (let at = from; at < words.length; ) {
+    const name = upper(words[at]);
+    if (name !== "FIELDS") {
+      const length = option(name, at);
+      if (length === 0) {
+        throw new CommandError(`ERR unknown argument: ${textOf(words[at] ?? emptyBytes)}`);
+      }
+      at += length;
+      continue;
+    }
+    if (fields !== undefined) throw new CommandError("ERR FIELDS keyword specified multiple times");
+    if (at + 2 >= words.length) {
+      throw new CommandError("ERR FIELDS requires at least numfields and one field argument");
+    }
+    const count = Number(bigintOf(words[at + 1], noCount));
+    if (count < 1) throw new CommandError(noCount);
+    const end = at + 2 + count * width;
+    if (end > words.length) throw new CommandError("ERR wrong number of arguments");
+    fields = words.slice(at + 2, end);
+    at = end;
+  }
+  if (fields === undefined) throw new CommandError("ERR missing FIELDS argument");
+  return fields;
+}
+
+/** Of HEXPIRE and its variants; an empty `condition` = none. @throws {CommandError} */
+export function expireOptions(words: Args): { fields: string[]; condition: string } {
+  let condition = "";
+  const option = (name: string): number => {
+    if (!["NX", "XX", "GT", "LT"].includes(name)) return 0;
+    if ((condition || name) !== name)
+      throw new CommandError("ERR Multiple condition flags specified");
+    condition = name;
+    return 1;
+  };
+  const noCount = "ERR Parameter `numFields` should be greater than 0";
+  const fields = amongOptions(words, { from: 3, width: 1, noCount, option }).map(textOf);
+  return { fields, condition };
+}
+
+export type AccessOptions = {
+  /** For HSETEX, each is followed by its value. */
+  readonly fields: Args;
+  /** As a number: milliseconds since 1970. */
+  readonly expiry: number | "PERSIST" | "KEEPTTL" | undefined;
+  readonly condition: "FNX" | "FXX" | undefined;
+};
+
+/** Of HGETEX and HSETEX. @throws {CommandError} when they are malformed or exclude each other */
+export function accessOptions(
+  words: Args,
+  command: "HGETEX" | "HSETEX",
+  now: number,
+): AccessOptions {
+  const isSet = command === "HSETEX";
+  const own = isSet ? "KEEPTTL" : "PERSIST";
+  let expiry: AccessOptions["expiry"];
+  let condition: AccessOptions["condition"];
+  const onlyOne = (names: string): CommandError =>
+    new CommandError(`ERR Only one of ${names} arguments can be specified`);
+  const option = (name: string, at: number): number => {
+    if (isSet && (name === "FNX" || name === "FXX")) {
+      if (condition !== undefined) throw onlyOne("FXX or FNX");
+      condition = name;
+      return 1;
+    }
+    const unit = units.get(name);
+    if (unit === undefined && name !== own) return 0;
+    if (expiry !== undefined) throw onlyOne(`EX, PX, EXAT, PXAT or ${own}`);
+    if (unit !== undefined && at + 1 === words.length)
+      throw new CommandError("ERR missing expire time");
+    expiry = unit === undefined ? own : dateAt(words, at + 1, unit, now);
+    return unit === undefined ? 1 : 2;
+  };
+  const noCount = "ERR invalid number of fields";
+  const fields = amongOptions(words, { from: 2, width: isSet ? 2 : 1, noCount, option });
+  return { fields, expiry, condition };
+}

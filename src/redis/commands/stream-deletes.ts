@@ -1,0 +1,102 @@
+// XACKDEL and XDELEX: delete stream entries with regard to the consumer groups that refer to them.
+
+import { emptyBytes } from "../../base/bytes.js";
+import type { Reply } from "../../resp/reply.js";
+import { type Args, bigintOf, CommandError, syntaxError, textOf, upper } from "../types/args.js";
+import type { Items } from "../types/items.js";
+import { Groups } from "../types/streams/groups.js";
+import { openStream, storeStream } from "../types/streams/replies.js";
+import type { Stream } from "../types/streams/stream.js";
+import { parsedId, type StreamId } from "../types/streams/stream-id.js";
+import { itemCommands } from "./command.js";
+
+const none = emptyBytes;
+const outcomes = { absent: -1, deleted: 1, referenced: 2 } as const;
+/** Pending entries stay, are removed too, or prevent the deletion. */
+const policies = ["KEEPREF", "DELREF", "ACKED"];
+
+/** @throws {CommandError} when the options are malformed */
+function optionsOf(words: Args, from: number): { readonly policy: string; readonly ids: Args } {
+  let policy: string | undefined;
+  let ids: Args | undefined;
+  for (let at = from; at < words.length; at++) {
+    const option = upper(words[at]);
+    if (policy === undefined && policies.includes(option)) policy = option;
+    else if (option === "IDS" && at + 1 < words.length) {
+      const noCount = "ERR Number of IDs must be a positive integer";
+      const count = Number(bigintOf(words[++at], noCount));
+      if (count < 1) throw new CommandError(noCount);
+      if (count >= words.length - at) {
+        throw new CommandError("ERR The `numids` parameter must match the number of arguments");
+      }
+      ids = words.slice(at + 1, at + 1 + count);
+      at += count;
+    } else throw new CommandError(syntaxError);
+  }
+  if (ids === undefined) throw new CommandError("ERR IDS option is required");
+  return { policy: policy ?? "KEEPREF", ids };
+}
+
+/** Deletes entries of one stream by one policy. */
+class Deletion {
+  isChanged = false;
+  readonly groups: Groups;
+  readonly #stream: Stream;
+  readonly #policy: string;
+
+  constructor(stream: Stream, policy: string) {
+    this.groups = new Groups(stream);
+    this.#stream = stream;
+    this.#policy = policy;
+  }
+
+  delete(id: StreamId): number {
+    const { groups } = this;
+    const all = this.#policy === "KEEPREF" ? [] : groups.all();
+    this.#stream.work.charge(all.length);
+    for (const { name, lastId } of all) {
+      if (this.#policy === "DELREF") this.isChanged = groups.settle(name, id) || this.isChanged;
+      else if (lastId < id || groups.pending(name, id) !== undefined) return outcomes.referenced;
+    }
+    if (!this.#stream.delete(id)) return outcomes.absent;
+    this.isChanged = true;
+    return outcomes.deleted;
+  }
+}
+
+/** @param group each entry is first acknowledged for it, and stays unless it was pending there */
+function remove(items: Items, words: Args, group?: string): Reply {
+  const [, key = none] = words;
+  const stream = openStream(items, key);
+  const { policy, ids } = optionsOf(words, group === undefined ? 2 : 3);
+  const deletion = stream && new Deletion(stream, policy);
+  const hasGroup = group === undefined || deletion?.groups.get(group) !== undefined;
+  if (stream === undefined || deletion === undefined || !hasGroup) {
+    return ids.map(() => outcomes.absent);
+  }
+  const { length } = stream;
+  const replies = ids
+    .map((word) => parsedId(word))
+    .map((id) => {
+      if (group === undefined) return deletion.delete(id);
+      if (!deletion.groups.settle(group, id)) return outcomes.absent;
+      deletion.isChanged = true;
+      return Math.max(deletion.delete(id), outcomes.deleted);
+    });
+  if (deletion.isChanged) storeStream(items, key, stream);
+  if (stream.length < length) items.announce(key, "xdel");
+  return replies;
+}
+
+export const streamDeleteCommands = itemCommands("stream", {
+  xdelex: [
+    -5,
+    "Removes entries, optionally only those that all groups have acknowledged.",
+    { writes: true, run: (items, words) => remove(items, words) },
+  ],
+  xackdel: [
+    -6,
+    "Acknowledges entries for a consumer group, and removes them.",
+    { writes: true, run: (items, words) => remove(items, words, textOf(words[2] ?? none)) },
+  ],
+});
