@@ -63,6 +63,7 @@ const worldly = {
     "src/kubernetes",
     "src/origin",
     "src/purge",
+    "src/link",
     "src/service",
     "src/stream",
     "src/platform",
@@ -102,6 +103,14 @@ const worldly = {
     "src/gen",
   ],
   "src/purge": ["src/sdk", "src/model", "src/base", "src/gen"],
+  "src/link": [
+    "src/origin/database",
+    "src/origin/packages",
+    "src/sdk",
+    "src/changes",
+    "src/model",
+    "src/base",
+  ],
   "src/origin": [
     // The worker's file can start an import.
     "src/importer",

@@ -14,6 +14,7 @@ import { addImport } from "./commands/import.js";
 import { addInvalidate } from "./commands/invalidate.js";
 import { addItemVerbs } from "./commands/item.js";
 import { addKeys } from "./commands/keys.js";
+import { addLink } from "./commands/link.js";
 import { addLosses } from "./commands/losses.js";
 import { addMemory } from "./commands/memory.js";
 import { addNamespace } from "./commands/namespace.js";
@@ -131,6 +132,7 @@ export function makeProgram(terminal: Terminal, register: RegisterVerb): Command
   addUser(program, register);
   addProfile(program, register);
   addOrigin(program, register);
+  addLink(program, register);
   addImport(program, register);
   addReplay(program, register);
   addBench(program, register);

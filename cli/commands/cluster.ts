@@ -123,7 +123,7 @@ function clusterRecord(view: ClusterSettingsView) {
   const all = settingsRecord(view);
   const { lease, copies, auto_upgrade, auto_voters, auto_balance, auto_split, return_wait } = all;
   const automatic = { auto_upgrade, auto_voters, auto_balance, auto_split };
-  const general = { lease, copies, ...automatic, return_wait };
+  const general = { lease, copies, ...automatic, return_wait, links: all.links };
   // The others have no effect without a home region.
   const settings = regions === null ? general : all;
   return { version, nextVersion, nextVersionWaitsFor, settings };
@@ -137,6 +137,7 @@ function settingsRecord({ regions, ...view }: ClusterSettingsView) {
     auto_balance: view.autoBalance,
     auto_split: view.autoSplit,
     return_wait: returnWaitMs,
+    links: view.links?.join(",") ?? null,
     home: regions?.home ?? null,
     survive: regions?.survive ?? null,
     followers: regions?.followers ?? null,
@@ -157,6 +158,7 @@ function settingTexts({ regions, ...view }: ClusterSettingsView): [string, strin
     ["auto_balance", view.autoBalance ? "on" : "off"],
     ["auto_split", view.autoSplit ? "on" : "off"],
     ["return_wait", durationText(returnWaitMs)],
+    ["links", view.links?.join(",") ?? "none"],
   ];
   return regions === null ? general : [...general, ...regionTexts(regions)];
 }

@@ -29,7 +29,7 @@ export async function showSettingsPlan(
 async function currentSettings({ client: { admin } }: Context): Promise<SettingTexts> {
   const [cluster, regions] = await Promise.all([admin.cluster(), admin.regions()]);
   return {
-    ...clusterSettingTexts({ ...cluster, ...regions }),
+    ...clusterSettingTexts({ ...cluster, ...regions, links: cluster.links?.join(",") ?? "" }),
     lost_region: regions.lostRegion || "none",
   };
 }

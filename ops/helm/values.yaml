@@ -65,6 +65,18 @@ redis: false
 # Additional `holdfast` flags, such as ["--client-rate=20000"].
 extraArgs: []
 
+# Runs `holdfast link` if a target is set. See docs/operations/multi-region.md.
+link:
+  # The other regions' clusters by name, with the fields of the worker's file. `secret` names a
+  # Secret with that cluster's ca.pem and a token, as in {us: {cache: "us.example:7401", secret: us}}.
+  targets: {}
+  # The URLs of the primary PostgreSQL server and of this region's replicas, or a fixed delay.
+  database: ""
+  replicas: []
+  delay: ""
+  # A Secret whose keys become environment variables, for ${PASSWORD} in those URLs.
+  envSecret: ""
+
 prometheus:
   # Create a Prometheus Operator PodMonitor with the job name `holdfast`.
   podMonitor: false

@@ -98,6 +98,13 @@ groups:
         annotations:
           summary: "{{ $value | humanizePercentage }} of requests to namespace {{ $labels.namespace }} are failing"
           runbook: Find the start time in the console and compare it with the event history. Look up the clients' error codes in docs/reference/errors.md.
+      - alert: HoldfastLinkLagging
+        expr: max by (link) (holdfast_link_lag_seconds) > 30
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "Invalidations for link {{ $labels.link }} are {{ $value | humanizeDuration }} behind, so that region may serve old values"
+          runbook: Run `cachectl link status` for the cause. Check the link worker, the network to the target, and its database replicas.
       - alert: HoldfastCertificateExpires
         expr: holdfast_certificate_expires_seconds - time() < 14 * 86400
         labels: { severity: warning }

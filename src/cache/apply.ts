@@ -105,6 +105,9 @@ export function applyRecord(state: ShardState, record: DataRecord, context: Appl
     case "leases-end":
       applyLease(state.leases, record, sequence);
       return;
+    case "link":
+      state.links.add(sequence, record);
+      return;
     case "group":
     case "paged-group":
       applyGroup(state, record, context);

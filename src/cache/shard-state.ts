@@ -22,6 +22,7 @@ import { HashIndex } from "./index/hash-index.js";
 import type { ItemContent } from "./item/item-extras.js";
 import type { ItemLayout } from "./item/item-layout.js";
 import type { CacheLimits, CacheRules } from "./limits.js";
+import { LinkLog } from "./link-log.js";
 import { LoadLeases } from "./load-leases.js";
 import { MergedPast } from "./merged-past.js";
 import { Namespace } from "./namespace.js";
@@ -77,6 +78,7 @@ export class ShardState {
   readonly floors: TagFloors<TagOwner>;
   dedupe: DedupeTable;
   leases: LoadLeases;
+  links = new LinkLog();
   #writeTimes = new WriteTimes();
   /** The items that their origin does not have yet. */
   dirty = new DirtyItems();
@@ -444,6 +446,8 @@ export class ShardState {
     // ⚑ halves-know-requests
     this.dedupe = from.dedupe.copy();
     this.leases = from.leases.copy();
+    // ⚑ halves-know-link-log
+    this.links = new LinkLog(from.links.tables());
     this.dirty = from.dirty;
     // ⚑ halves-know-merges
     this.past = new MergedPast(from.past.tables);
@@ -525,6 +529,7 @@ export class ShardState {
     this.tags.clear();
     this.dedupe.clear();
     this.leases.clear();
+    this.links = new LinkLog();
     this.#writeTimes = new WriteTimes();
     this.past = new MergedPast();
     this.dirty = new DirtyItems();

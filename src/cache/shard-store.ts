@@ -415,6 +415,10 @@ export class CacheShardStore implements ShardStore {
     if (item !== none) this.#state.take(item, false);
   }
 
+  get links(): ShardStore["links"] {
+    return this.#state.links;
+  }
+
   exportTables(): Uint8Array {
     return encodeTables(this.#state);
   }

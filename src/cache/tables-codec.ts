@@ -20,6 +20,7 @@ import { type DedupeLimits, DedupeTable } from "./dedupe.js";
 import { DirtyItems, dirtyTables, noDirtyTables } from "./dirty-items.js";
 import { softMarks } from "./expiry/soft-stamps.js";
 import { KeyStamps } from "./expiry/stamps.js";
+import { LinkLog, linkTables, noLinkTables } from "./link-log.js";
 import { LoadLeases, leaseRows } from "./load-leases.js";
 import { MergedPast, noPastTables, pastTables } from "./merged-past.js";
 import { Namespace } from "./namespace.js";
@@ -65,6 +66,7 @@ function tablesWith<T>(namespace: Shape<T>, limits: DedupeLimits) {
     leases: leaseRows,
     dirty: since(2, dirtyTables, noDirtyTables),
     past: since(3, pastTables, noPastTables),
+    links: since(4, linkTables, noLinkTables),
   });
 }
 
@@ -94,9 +96,14 @@ export function encodeSharedTables(state: ShardState): Uint8Array {
   return writer.finish();
 }
 
-function valuesOf({ expirations, keyStamps, dedupe, leases, dirty, past }: ShardState) {
+function valuesOf({ expirations, keyStamps, dedupe, leases, dirty, past, links }: ShardState) {
   const { through, passedAt } = expirations;
-  const rows = { leases: leases.rows(), dirty: dirty.tables(), past: past.tables };
+  const rows = {
+    leases: leases.rows(),
+    dirty: dirty.tables(),
+    past: past.tables,
+    links: links.tables(),
+  };
   // ⚑ tables-key-stamps
   return { through, passedAt, keyStamps: keyStamps.entries(), dedupe, ...rows };
 }
@@ -119,6 +126,8 @@ export function loadTables(state: ShardState, bytes: Uint8Array): void {
   state.dirty = new DirtyItems(dirty);
   // ⚑ tables-merged-past
   state.past = new MergedPast(tables.past, state.past);
+  // ⚑ tables-link-log
+  state.links = new LinkLog(tables.links);
   state.expirations.load(tables.through, tables.passedAt);
   loadNamespaces(state, tables.namespaces);
 }

@@ -1977,6 +1977,9 @@ export namespace cache {
             /** Keyspace notification flags, as in Redis' notify-keyspace-events, or none. */
             keyspaceEvents?: (string|null)|undefined;
 
+            /** What invalidates linked clusters: none, deletes or writes. */
+            link?: (string|null)|undefined;
+
             /**
              * Creates a new NamespaceConfig instance using the specified properties.
              * @param [properties] Properties to set
@@ -2110,6 +2113,9 @@ export namespace cache {
 
                 /** Keyspace notification flags, as in Redis' notify-keyspace-events, or none. */
                 keyspaceEvents?: (string|null)|undefined;
+
+                /** What invalidates linked clusters: none, deletes or writes. */
+                link?: (string|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -5316,6 +5322,9 @@ export namespace cache {
             /** Whether hot or large shards are split automatically, and merged again when they are small. */
             autoSplit: boolean;
 
+            /** The linked clusters that invalidations with Wait.ALL wait for. */
+            links: string[];
+
             /** ClusterSettings asOf. */
             asOf?: (cache.v1.AsOf|null)|undefined;
 
@@ -5383,6 +5392,9 @@ export namespace cache {
 
                 /** Whether hot or large shards are split automatically, and merged again when they are small. */
                 autoSplit?: (boolean|null)|undefined;
+
+                /** The linked clusters that invalidations with Wait.ALL wait for. */
+                links?: (string[]|null)|undefined;
 
                 /** ClusterSettings asOf */
                 asOf?: (cache.v1.AsOf.$Properties|null)|undefined;
@@ -12241,6 +12253,9 @@ export namespace cache {
             /** Always set this. Nodes older than 0.4.0 ignore it, so upgrade them before sending empty lists. */
             scope: cache.v1.InvalidateRequest.Scope;
 
+            /** Neither sends the invalidation to linked clusters nor waits for them. */
+            local: boolean;
+
             /**
              * Creates a new InvalidateRequest instance using the specified properties.
              * @param [properties] Properties to set
@@ -12294,6 +12309,9 @@ export namespace cache {
                 /** Always set this. Nodes older than 0.4.0 ignore it, so upgrade them before sending empty lists. */
                 scope?: (cache.v1.InvalidateRequest.Scope|null)|undefined;
 
+                /** Neither sends the invalidation to linked clusters nor waits for them. */
+                local?: (boolean|null)|undefined;
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
@@ -12323,10 +12341,10 @@ export namespace cache {
                 /** Every in-sync replica. */
                 IN_SYNC = 2,
 
-                /** Every replica in the caller's region. */
+                /** Every replica in the caller's region, and the link `self`. */
                 REGION = 3,
 
-                /** Every replica and every connected near cache. */
+                /** Every replica, connected near cache and linked cluster. */
                 ALL = 4
             }
 
@@ -12545,6 +12563,225 @@ export namespace cache {
 
             /** Shape of an InvalidateResponse. */
             type $Shape = cache.v1.InvalidateResponse.$Properties;
+        }
+
+        /**
+         * Properties of a ListLinksRequest.
+         * @deprecated Use cache.v1.ListLinksRequest.$Properties instead.
+         */
+        interface IListLinksRequest extends cache.v1.ListLinksRequest.$Properties {
+        }
+
+        /** Represents a ListLinksRequest. */
+        class ListLinksRequest {
+
+            /**
+             * Constructs a new ListLinksRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.ListLinksRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /**
+             * Creates a new ListLinksRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns ListLinksRequest instance
+             */
+            static create(properties: cache.v1.ListLinksRequest.$Shape): cache.v1.ListLinksRequest & cache.v1.ListLinksRequest.$Shape;
+            static create(properties?: cache.v1.ListLinksRequest.$Properties): cache.v1.ListLinksRequest;
+
+            /**
+             * Encodes the specified ListLinksRequest message. Does not implicitly {@link cache.v1.ListLinksRequest.verify|verify} messages.
+             * @param message ListLinksRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.ListLinksRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ListLinksRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.ListLinksRequest & cache.v1.ListLinksRequest.$Shape} ListLinksRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.ListLinksRequest & cache.v1.ListLinksRequest.$Shape;
+        }
+
+        namespace ListLinksRequest {
+
+            /** Properties of a ListLinksRequest. */
+            interface $Properties {
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a ListLinksRequest. */
+            type $Shape = cache.v1.ListLinksRequest.$Properties;
+        }
+
+        /**
+         * Properties of a ListLinksResponse.
+         * @deprecated Use cache.v1.ListLinksResponse.$Properties instead.
+         */
+        interface IListLinksResponse extends cache.v1.ListLinksResponse.$Properties {
+        }
+
+        /** Represents a ListLinksResponse. */
+        class ListLinksResponse {
+
+            /**
+             * Constructs a new ListLinksResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.ListLinksResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** ListLinksResponse links. */
+            links: cache.v1.ListLinksResponse.Link[];
+
+            /**
+             * Creates a new ListLinksResponse instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns ListLinksResponse instance
+             */
+            static create(properties: cache.v1.ListLinksResponse.$Shape): cache.v1.ListLinksResponse & cache.v1.ListLinksResponse.$Shape;
+            static create(properties?: cache.v1.ListLinksResponse.$Properties): cache.v1.ListLinksResponse;
+
+            /**
+             * Encodes the specified ListLinksResponse message. Does not implicitly {@link cache.v1.ListLinksResponse.verify|verify} messages.
+             * @param message ListLinksResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.ListLinksResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ListLinksResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.ListLinksResponse & cache.v1.ListLinksResponse.$Shape} ListLinksResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.ListLinksResponse & cache.v1.ListLinksResponse.$Shape;
+        }
+
+        namespace ListLinksResponse {
+
+            /** Properties of a ListLinksResponse. */
+            interface $Properties {
+
+                /** ListLinksResponse links */
+                links?: (cache.v1.ListLinksResponse.Link.$Properties[]|null)|undefined;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a ListLinksResponse. */
+            type $Shape = cache.v1.ListLinksResponse.$Properties;
+
+            /**
+             * Properties of a Link.
+             * @deprecated Use cache.v1.ListLinksResponse.Link.$Properties instead.
+             */
+            interface ILink extends cache.v1.ListLinksResponse.Link.$Properties {
+            }
+
+            /** Represents a Link. */
+            class Link {
+
+                /**
+                 * Constructs a new Link.
+                 * @param [properties] Properties to set
+                 */
+                constructor(properties?: cache.v1.ListLinksResponse.Link.$Properties);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+
+                /** Link name. */
+                name: string;
+
+                /** Whether every primary has a recent report from the link's worker. */
+                connected: boolean;
+
+                /**
+                 * The age of the oldest invalidation that the target has not confirmed. Without a worker, the
+                 * time since its last report is added.
+                 */
+                lagMs: number;
+
+                /** The approximate number of unconfirmed keys, tags and namespaces. */
+                pending: number;
+
+                /** Why the link is not making progress; empty = no known reason. */
+                error: string;
+
+                /**
+                 * Creates a new Link instance using the specified properties.
+                 * @param [properties] Properties to set
+                 * @returns Link instance
+                 */
+                static create(properties: cache.v1.ListLinksResponse.Link.$Shape): cache.v1.ListLinksResponse.Link & cache.v1.ListLinksResponse.Link.$Shape;
+                static create(properties?: cache.v1.ListLinksResponse.Link.$Properties): cache.v1.ListLinksResponse.Link;
+
+                /**
+                 * Encodes the specified Link message. Does not implicitly {@link cache.v1.ListLinksResponse.Link.verify|verify} messages.
+                 * @param message Link message or plain object to encode
+                 * @param [writer] Writer to encode to
+                 * @returns Writer
+                 */
+                static encode(message: cache.v1.ListLinksResponse.Link.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+                /**
+                 * Decodes a Link message from the specified reader or buffer.
+                 * @param reader Reader or buffer to decode from
+                 * @param [length] Message length if known beforehand
+                 * @returns {cache.v1.ListLinksResponse.Link & cache.v1.ListLinksResponse.Link.$Shape} Link
+                 * @throws {Error} If the payload is not a reader or valid buffer
+                 * @throws {$protobuf.util.ProtocolError} If required fields are missing
+                 */
+                static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.ListLinksResponse.Link & cache.v1.ListLinksResponse.Link.$Shape;
+            }
+
+            namespace Link {
+
+                /** Properties of a Link. */
+                interface $Properties {
+
+                    /** Link name */
+                    name?: (string|null)|undefined;
+
+                    /** Whether every primary has a recent report from the link's worker. */
+                    connected?: (boolean|null)|undefined;
+
+                    /**
+                     * The age of the oldest invalidation that the target has not confirmed. Without a worker, the
+                     * time since its last report is added.
+                     */
+                    lagMs?: (number|null)|undefined;
+
+                    /** The approximate number of unconfirmed keys, tags and namespaces. */
+                    pending?: (number|null)|undefined;
+
+                    /** Why the link is not making progress; empty = no known reason. */
+                    error?: (string|null)|undefined;
+
+                    /** Unknown fields preserved while decoding when enabled */
+                    $unknowns?: Uint8Array[];
+                }
+
+                /** Shape of a Link. */
+                type $Shape = cache.v1.ListLinksResponse.Link.$Properties;
+            }
         }
 
         /**
@@ -13861,6 +14098,16 @@ export namespace cache {
             ignoresKeys: boolean;
 
             /**
+             * First request only: the subscriber forwards invalidations to the linked cluster of this name,
+             * and needs the role writer on all namespaces. It gets only the events that namespaces' `link`
+             * settings select. A gap, including a position of 0, comes with an event for each such namespace.
+             */
+            link: string;
+
+            /** SubscribeRequest report. */
+            report?: (cache.v1.LinkReport|null)|undefined;
+
+            /**
              * Creates a new SubscribeRequest instance using the specified properties.
              * @param [properties] Properties to set
              * @returns SubscribeRequest instance
@@ -13938,12 +14185,105 @@ export namespace cache {
                  */
                 ignoresKeys?: (boolean|null)|undefined;
 
+                /**
+                 * First request only: the subscriber forwards invalidations to the linked cluster of this name,
+                 * and needs the role writer on all namespaces. It gets only the events that namespaces' `link`
+                 * settings select. A gap, including a position of 0, comes with an event for each such namespace.
+                 */
+                link?: (string|null)|undefined;
+
+                /** SubscribeRequest report */
+                report?: (cache.v1.LinkReport.$Properties|null)|undefined;
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
 
             /** Shape of a SubscribeRequest. */
             type $Shape = cache.v1.SubscribeRequest.$Properties;
+        }
+
+        /**
+         * Properties of a LinkReport.
+         * @deprecated Use cache.v1.LinkReport.$Properties instead.
+         */
+        interface ILinkReport extends cache.v1.LinkReport.$Properties {
+        }
+
+        /** A link worker's progress. It repeats the report with every probe. */
+        class LinkReport {
+
+            /**
+             * Constructs a new LinkReport.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.LinkReport.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** The target has confirmed all events up to these positions. */
+            delivered: cache.v1.ShardPosition[];
+
+            /** As in ListLinksResponse. */
+            lagMs: number;
+
+            /** LinkReport pending. */
+            pending: number;
+
+            /** LinkReport error. */
+            error: string;
+
+            /**
+             * Creates a new LinkReport instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns LinkReport instance
+             */
+            static create(properties: cache.v1.LinkReport.$Shape): cache.v1.LinkReport & cache.v1.LinkReport.$Shape;
+            static create(properties?: cache.v1.LinkReport.$Properties): cache.v1.LinkReport;
+
+            /**
+             * Encodes the specified LinkReport message. Does not implicitly {@link cache.v1.LinkReport.verify|verify} messages.
+             * @param message LinkReport message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.LinkReport.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a LinkReport message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.LinkReport & cache.v1.LinkReport.$Shape} LinkReport
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.LinkReport & cache.v1.LinkReport.$Shape;
+        }
+
+        namespace LinkReport {
+
+            /** Properties of a LinkReport. */
+            interface $Properties {
+
+                /** The target has confirmed all events up to these positions. */
+                delivered?: (cache.v1.ShardPosition.$Properties[]|null)|undefined;
+
+                /** As in ListLinksResponse. */
+                lagMs?: (number|null)|undefined;
+
+                /** LinkReport pending */
+                pending?: (number|null)|undefined;
+
+                /** LinkReport error */
+                error?: (string|null)|undefined;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a LinkReport. */
+            type $Shape = cache.v1.LinkReport.$Properties;
         }
 
         /**
@@ -14101,6 +14441,9 @@ export namespace cache {
                 /** Event sequence. */
                 sequence: number;
 
+                /** Only for links: the invalidation marks items stale instead of removing them. */
+                soft: boolean;
+
                 /** Event target. */
                 target?: ("key"|"tag"|"wholeNamespace"|"lostAfter")|undefined;
 
@@ -14157,6 +14500,9 @@ export namespace cache {
                     /** Event sequence */
                     sequence?: (number|null)|undefined;
 
+                    /** Only for links: the invalidation marks items stale instead of removing them. */
+                    soft?: (boolean|null)|undefined;
+
                     /** Event target */
                     target?: ("key"|"tag"|"wholeNamespace"|"lostAfter")|undefined;
 
@@ -14172,6 +14518,7 @@ export namespace cache {
                   wholeNamespace?: boolean|null|undefined;
                   lostAfter?: number|null|undefined;
                   sequence?: number|null|undefined;
+                  soft?: boolean|null|undefined;
                   $unknowns?: Uint8Array[];
                 } & (
                   ({ target?: undefined; key?: null; tag?: null; wholeNamespace?: null; lostAfter?: null }|{ target?: "key"; key: Uint8Array; tag?: null; wholeNamespace?: null; lostAfter?: null }|{ target?: "tag"; key?: null; tag: string; wholeNamespace?: null; lostAfter?: null }|{ target?: "wholeNamespace"; key?: null; tag?: null; wholeNamespace: boolean; lostAfter?: null }|{ target?: "lostAfter"; key?: null; tag?: null; wholeNamespace?: null; lostAfter: number })

@@ -2795,6 +2795,7 @@ export const cache = $root.cache = (() => {
             NamespaceConfig.prototype.balanceMinBytes = null;
             NamespaceConfig.prototype.maxStepElements = null;
             NamespaceConfig.prototype.keyspaceEvents = null;
+            NamespaceConfig.prototype.link = null;
 
             let $oneOfFields;
 
@@ -2906,6 +2907,12 @@ export const cache = $root.cache = (() => {
                 set: $util.oneOfSetter($oneOfFields)
             });
 
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(NamespaceConfig.prototype, "_link", {
+                get: $util.oneOfGetter($oneOfFields = ["link"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
             NamespaceConfig.create = function(properties) {
                 return new NamespaceConfig(properties);
             };
@@ -2983,6 +2990,8 @@ export const cache = $root.cache = (() => {
                     writer.uint32(400).uint64(message.maxStepElements);
                 if (message.keyspaceEvents != null && $Object.hasOwnProperty.call(message, "keyspaceEvents"))
                     writer.uint32(410).string(message.keyspaceEvents);
+                if (message.link != null && $Object.hasOwnProperty.call(message, "link"))
+                    writer.uint32(546).string(message.link);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -3275,6 +3284,13 @@ export const cache = $root.cache = (() => {
                                 break;
                             message.keyspaceEvents = reader.stringVerify();
                             message._keyspaceEvents = "keyspaceEvents";
+                            continue;
+                        }
+                    case 68: {
+                            if (wireType !== 2)
+                                break;
+                            message.link = reader.stringVerify();
+                            message._link = "link";
                             continue;
                         }
                     }
@@ -8000,6 +8016,7 @@ export const cache = $root.cache = (() => {
 
             const ClusterSettings = function (properties) {
                 this.nextVersionWaitsFor = [];
+                this.links = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -8017,6 +8034,7 @@ export const cache = $root.cache = (() => {
             ClusterSettings.prototype.returnWait = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             ClusterSettings.prototype.autoBalance = false;
             ClusterSettings.prototype.autoSplit = false;
+            ClusterSettings.prototype.links = $util.emptyArray;
             ClusterSettings.prototype.asOf = null;
 
             let $oneOfFields;
@@ -8061,6 +8079,9 @@ export const cache = $root.cache = (() => {
                     writer.uint32(80).bool(message.autoBalance);
                 if (message.autoSplit != null && $Object.hasOwnProperty.call(message, "autoSplit") && message.autoSplit !== false)
                     writer.uint32(88).bool(message.autoSplit);
+                if (message.links != null && message.links.length)
+                    for (let i = 0; i < message.links.length; ++i)
+                        writer.uint32(98).string(message.links[i]);
                 if (message.asOf != null && $Object.hasOwnProperty.call(message, "asOf"))
                     $root.cache.v1.AsOf.encode(message.asOf, writer.uint32(122).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
@@ -8187,6 +8208,14 @@ export const cache = $root.cache = (() => {
                                 message.autoSplit = value;
                             else
                                 delete message.autoSplit;
+                            continue;
+                        }
+                    case 12: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.links && message.links.length))
+                                message.links = [];
+                            message.links.push(reader.stringVerify());
                             continue;
                         }
                     case 15: {
@@ -17886,6 +17915,7 @@ export const cache = $root.cache = (() => {
             InvalidateRequest.prototype.wait = 0;
             InvalidateRequest.prototype.region = "";
             InvalidateRequest.prototype.scope = 0;
+            InvalidateRequest.prototype.local = false;
 
             InvalidateRequest.create = function(properties) {
                 return new InvalidateRequest(properties);
@@ -17914,6 +17944,8 @@ export const cache = $root.cache = (() => {
                     writer.uint32(50).string(message.region);
                 if (message.scope != null && $Object.hasOwnProperty.call(message, "scope") && message.scope !== 0)
                     writer.uint32(56).int32(message.scope);
+                if (message.local != null && $Object.hasOwnProperty.call(message, "local") && message.local !== false)
+                    writer.uint32(64).bool(message.local);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -18006,6 +18038,15 @@ export const cache = $root.cache = (() => {
                                 message.scope = value;
                             else
                                 delete message.scope;
+                            continue;
+                        }
+                    case 8: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.local = value;
+                            else
+                                delete message.local;
                             continue;
                         }
                     }
@@ -18369,6 +18410,297 @@ export const cache = $root.cache = (() => {
             };
 
             return InvalidateResponse;
+        })();
+
+        v1.ListLinksRequest = (function() {
+
+            const ListLinksRequest = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            ListLinksRequest.create = function(properties) {
+                return new ListLinksRequest(properties);
+            };
+
+            ListLinksRequest.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            ListLinksRequest.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.cache.v1.ListLinksRequest();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    reader.skipType(tag & 7, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return ListLinksRequest;
+        })();
+
+        v1.ListLinksResponse = (function() {
+
+            const ListLinksResponse = function (properties) {
+                this.links = [];
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            ListLinksResponse.prototype.links = $util.emptyArray;
+
+            ListLinksResponse.create = function(properties) {
+                return new ListLinksResponse(properties);
+            };
+
+            ListLinksResponse.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.links != null && message.links.length)
+                    for (let i = 0; i < message.links.length; ++i)
+                        $root.cache.v1.ListLinksResponse.Link.encode(message.links[i], writer.uint32(10).fork(), _depth + 1).ldelim();
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            ListLinksResponse.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.cache.v1.ListLinksResponse();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.links && message.links.length))
+                                message.links = [];
+                            message.links.push($root.cache.v1.ListLinksResponse.Link.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            ListLinksResponse.Link = (function() {
+
+                const Link = function (properties) {
+                    if (properties)
+                        for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                            if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                                this[keys[i]] = properties[keys[i]];
+                };
+
+                Link.prototype.name = "";
+                Link.prototype.connected = false;
+                Link.prototype.lagMs = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+                Link.prototype.pending = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+                Link.prototype.error = "";
+
+                Link.create = function(properties) {
+                    return new Link(properties);
+                };
+
+                Link.encode = function (message, writer, _depth) {
+                    if (!writer)
+                        writer = $Writer.create();
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $util.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    if (message.name != null && $Object.hasOwnProperty.call(message, "name") && message.name !== "")
+                        writer.uint32(10).string(message.name);
+                    if (message.connected != null && $Object.hasOwnProperty.call(message, "connected") && message.connected !== false)
+                        writer.uint32(16).bool(message.connected);
+                    if (message.lagMs != null && $Object.hasOwnProperty.call(message, "lagMs") && (typeof message.lagMs === "object" ? message.lagMs.low || message.lagMs.high : message.lagMs !== 0))
+                        writer.uint32(24).uint64(message.lagMs);
+                    if (message.pending != null && $Object.hasOwnProperty.call(message, "pending") && (typeof message.pending === "object" ? message.pending.low || message.pending.high : message.pending !== 0))
+                        writer.uint32(32).uint64(message.pending);
+                    if (message.error != null && $Object.hasOwnProperty.call(message, "error") && message.error !== "")
+                        writer.uint32(42).string(message.error);
+                    if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                        for (let i = 0; i < message.$unknowns.length; ++i)
+                            writer.raw(message.$unknowns[i]);
+                    return writer;
+                };
+
+                Link.decode = function (reader, length, _end, _depth, _target) {
+                    if (!(reader instanceof $Reader))
+                        reader = $Reader.create(reader);
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $Reader.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    let end, message, value;
+                    if (length === $undefined)
+                        end = reader.len;
+                    else {
+                        end = reader.pos + length;
+                        if (end > reader.len)
+                            throw $RangeError("index out of range");
+                        length = reader.len;
+                        reader.len = end;
+                    }
+                    message = _target || new $root.cache.v1.ListLinksResponse.Link();
+                    while (reader.pos < end) {
+                        let start = reader.pos;
+                        let tag = reader.tag();
+                        if (tag === _end) {
+                            _end = $undefined;
+                            break;
+                        }
+                        let wireType = tag & 7;
+                        switch (tag >>>= 3) {
+                        case 1: {
+                                if (wireType !== 2)
+                                    break;
+                                if ((value = reader.stringVerify()).length)
+                                    message.name = value;
+                                else
+                                    delete message.name;
+                                continue;
+                            }
+                        case 2: {
+                                if (wireType !== 0)
+                                    break;
+                                if (value = reader.bool())
+                                    message.connected = value;
+                                else
+                                    delete message.connected;
+                                continue;
+                            }
+                        case 3: {
+                                if (wireType !== 0)
+                                    break;
+                                if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                    message.lagMs = value;
+                                else
+                                    delete message.lagMs;
+                                continue;
+                            }
+                        case 4: {
+                                if (wireType !== 0)
+                                    break;
+                                if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                    message.pending = value;
+                                else
+                                    delete message.pending;
+                                continue;
+                            }
+                        case 5: {
+                                if (wireType !== 2)
+                                    break;
+                                if ((value = reader.stringVerify()).length)
+                                    message.error = value;
+                                else
+                                    delete message.error;
+                                continue;
+                            }
+                        }
+                        reader.skipType(wireType, _depth, tag);
+                        if (!reader.discardUnknown) {
+                            $util.makeProp(message, "$unknowns", false);
+                            (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                        }
+                    }
+                    if (length !== $undefined) {
+                        if (reader.pos !== end)
+                            throw $RangeError("index out of range");
+                        reader.len = length;
+                    }
+                    if (_end !== $undefined)
+                        throw $Error("missing end group");
+                    return message;
+                };
+
+                return Link;
+            })();
+
+            return ListLinksResponse;
         })();
 
         v1.TraceRequest = (function() {
@@ -20195,6 +20527,8 @@ export const cache = $root.cache = (() => {
             SubscribeRequest.prototype.unawaited = $util.emptyArray;
             SubscribeRequest.prototype.neverLapses = false;
             SubscribeRequest.prototype.ignoresKeys = false;
+            SubscribeRequest.prototype.link = "";
+            SubscribeRequest.prototype.report = null;
 
             SubscribeRequest.create = function(properties) {
                 return new SubscribeRequest(properties);
@@ -20228,6 +20562,10 @@ export const cache = $root.cache = (() => {
                     writer.uint32(64).bool(message.neverLapses);
                 if (message.ignoresKeys != null && $Object.hasOwnProperty.call(message, "ignoresKeys") && message.ignoresKeys !== false)
                     writer.uint32(72).bool(message.ignoresKeys);
+                if (message.link != null && $Object.hasOwnProperty.call(message, "link") && message.link !== "")
+                    writer.uint32(82).string(message.link);
+                if (message.report != null && $Object.hasOwnProperty.call(message, "report"))
+                    $root.cache.v1.LinkReport.encode(message.report, writer.uint32(90).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -20339,6 +20677,21 @@ export const cache = $root.cache = (() => {
                                 delete message.ignoresKeys;
                             continue;
                         }
+                    case 10: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.link = value;
+                            else
+                                delete message.link;
+                            continue;
+                        }
+                    case 11: {
+                            if (wireType !== 2)
+                                break;
+                            message.report = $root.cache.v1.LinkReport.decode(reader, reader.size(), $undefined, _depth + 1, message.report);
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -20357,6 +20710,129 @@ export const cache = $root.cache = (() => {
             };
 
             return SubscribeRequest;
+        })();
+
+        v1.LinkReport = (function() {
+
+            const LinkReport = function (properties) {
+                this.delivered = [];
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            LinkReport.prototype.delivered = $util.emptyArray;
+            LinkReport.prototype.lagMs = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            LinkReport.prototype.pending = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            LinkReport.prototype.error = "";
+
+            LinkReport.create = function(properties) {
+                return new LinkReport(properties);
+            };
+
+            LinkReport.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.delivered != null && message.delivered.length)
+                    for (let i = 0; i < message.delivered.length; ++i)
+                        $root.cache.v1.ShardPosition.encode(message.delivered[i], writer.uint32(10).fork(), _depth + 1).ldelim();
+                if (message.lagMs != null && $Object.hasOwnProperty.call(message, "lagMs") && (typeof message.lagMs === "object" ? message.lagMs.low || message.lagMs.high : message.lagMs !== 0))
+                    writer.uint32(16).uint64(message.lagMs);
+                if (message.pending != null && $Object.hasOwnProperty.call(message, "pending") && (typeof message.pending === "object" ? message.pending.low || message.pending.high : message.pending !== 0))
+                    writer.uint32(24).uint64(message.pending);
+                if (message.error != null && $Object.hasOwnProperty.call(message, "error") && message.error !== "")
+                    writer.uint32(34).string(message.error);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            LinkReport.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.cache.v1.LinkReport();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.delivered && message.delivered.length))
+                                message.delivered = [];
+                            message.delivered.push($root.cache.v1.ShardPosition.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.lagMs = value;
+                            else
+                                delete message.lagMs;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.pending = value;
+                            else
+                                delete message.pending;
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.error = value;
+                            else
+                                delete message.error;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return LinkReport;
         })();
 
         v1.ShardNews = (function() {
@@ -20527,6 +21003,7 @@ export const cache = $root.cache = (() => {
                 Event.prototype.wholeNamespace = null;
                 Event.prototype.lostAfter = null;
                 Event.prototype.sequence = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+                Event.prototype.soft = false;
 
                 let $oneOfFields;
 
@@ -20558,6 +21035,8 @@ export const cache = $root.cache = (() => {
                         writer.uint32(40).uint64(message.sequence);
                     if (message.lostAfter != null && $Object.hasOwnProperty.call(message, "lostAfter"))
                         writer.uint32(48).uint64(message.lostAfter);
+                    if (message.soft != null && $Object.hasOwnProperty.call(message, "soft") && message.soft !== false)
+                        writer.uint32(56).bool(message.soft);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -20635,6 +21114,15 @@ export const cache = $root.cache = (() => {
                                     message.sequence = value;
                                 else
                                     delete message.sequence;
+                                continue;
+                            }
+                        case 7: {
+                                if (wireType !== 0)
+                                    break;
+                                if (value = reader.bool())
+                                    message.soft = value;
+                                else
+                                    delete message.soft;
                                 continue;
                             }
                         }

@@ -103,6 +103,7 @@ export declare const topologyServiceDefinition: {
 export declare const invalidationServiceDefinition: {
   readonly subscribe: MethodDefinition<typeof cache.v1.SubscribeRequest, typeof cache.v1.SubscribeResponse, true, true>;
   readonly trace: MethodDefinition<typeof cache.v1.TraceRequest, typeof cache.v1.TraceResponse, false, false>;
+  readonly listLinks: MethodDefinition<typeof cache.v1.ListLinksRequest, typeof cache.v1.ListLinksResponse, false, false>;
 };
 
 /** cache.v1.OriginService */

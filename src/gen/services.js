@@ -551,6 +551,15 @@ export const invalidationServiceDefinition = {
     responseSerialize: (message) => cache.v1.TraceResponse.encode(message).finish(),
     responseDeserialize: (bytes) => cache.v1.TraceResponse.decode(bytes),
   },
+  listLinks: {
+    path: "/cache.v1.InvalidationService/ListLinks",
+    requestStream: false,
+    responseStream: false,
+    requestSerialize: (message) => cache.v1.ListLinksRequest.encode(message).finish(),
+    requestDeserialize: (bytes) => cache.v1.ListLinksRequest.decode(bytes),
+    responseSerialize: (message) => cache.v1.ListLinksResponse.encode(message).finish(),
+    responseDeserialize: (bytes) => cache.v1.ListLinksResponse.decode(bytes),
+  },
 };
 
 export const originServiceDefinition = {

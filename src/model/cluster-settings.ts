@@ -27,6 +27,8 @@ export type SettingsChange = {
   readonly returnWaitMs?: Duration | undefined;
   /** With leaseMs: the usual lease, to which a slow machine returns. */
   readonly leaseUsualMs?: Duration | undefined;
+  /** Names separated by commas; empty = none. */
+  readonly links?: string | undefined;
 };
 
 /** The names of the settings, in display order. */
@@ -38,6 +40,7 @@ export const clusterSettingNames = [
   "auto_balance",
   "auto_split",
   "return_wait",
+  "links",
   "home",
   "survive",
   "followers",
@@ -57,6 +60,7 @@ export const clusterSettingHelp: Readonly<Record<SettingName, string>> = {
   auto_balance: "rebalance shards automatically when a node joins",
   auto_split: "split hot or large shards automatically",
   return_wait: "how long to wait for a gracefully stopped node before rebuilding its replicas",
+  links: "linked clusters that `wait: all` waits for, such as `us,ap`; see `holdfast link`",
   home: "region that hosts the primaries; `none` spreads replicas over all regions",
   survive: "failure domain to survive; `region` keeps one backup outside the home region",
   followers: "read replicas of each shard in every region that has no primary or backup of it",
@@ -71,6 +75,10 @@ export const clusterSettingHelp: Readonly<Record<SettingName, string>> = {
 const leaseMsRange = { min: 200, max: 60_000 } as const;
 const patienceMsMax = 24 * 3_600_000;
 const followersMax = 9;
+const linksMax = 64;
+
+/** The form of a link's name. */
+export const linkNamePattern = /^(?!none$)[a-z0-9][a-z0-9._-]{0,39}$/;
 
 /** Parses one setting. On failure, returns a description of the valid values. */
 type Parse = (text: string) => Partial<SettingsChange> | string;
@@ -93,6 +101,12 @@ const parsers: Readonly<Record<SettingName, Parse>> = {
     const returnWaitMs = parseDuration(text) ?? -1;
     const isAllowed = returnWaitMs >= 0 && returnWaitMs <= patienceMsMax;
     return isAllowed ? { returnWaitMs } : "a duration from 0 to 24h";
+  },
+  links: (text) => {
+    const names = text === "none" ? [] : [...new Set(text.split(",").map((one) => one.trim()))];
+    const isValid = names.length <= linksMax && names.every((name) => linkNamePattern.test(name));
+    const wanted = `a list of up to ${linksMax} names such as us,ap-south-1, or none`;
+    return isValid ? { links: names.sort().join(",") } : wanted;
   },
   home: (text) => (text === "" ? "a region, or none" : { home: text === "none" ? "" : text }),
   next_region: (text) => {
@@ -167,7 +181,10 @@ export function isCopies(copies: number): boolean {
 type RegionValues = Pick<Settings, "followers" | "regionPatienceMs"> &
   Readonly<Record<"survive" | "onHomeLost", string> & Record<"home" | "nextRegion", string | null>>;
 type ClusterValues = RegionValues &
-  Pick<Settings, "leaseMs" | "copies" | "returnWaitMs" | (keyof Settings & `auto${string}`)>;
+  Pick<
+    Settings,
+    "leaseMs" | "copies" | "returnWaitMs" | "links" | (keyof Settings & `auto${string}`)
+  >;
 
 /** The settings as on the command line, except `lost_region`. */
 export function clusterSettingTexts(settings: ClusterValues): Record<string, string> {
@@ -180,6 +197,7 @@ export function clusterSettingTexts(settings: ClusterValues): Record<string, str
     auto_balance: onOrOff(settings.autoBalance),
     auto_split: onOrOff(settings.autoSplit),
     return_wait: formatDuration(settings.returnWaitMs),
+    links: settings.links || "none",
     ...regionSettingTexts(settings),
   };
 }

@@ -177,6 +177,16 @@ const group = struct({
   result: optional(sized(bytes, 0, limits.stepResultBytesMax)),
 });
 
+/** An invalidation for linked clusters. Without keys and tags, it covers the whole namespace. */
+export const linkedNames = struct({
+  /** The namespace's name, since its id differs between clusters. */
+  name: text(),
+  soft: flag,
+  keys: list(bytes),
+  tags: list(text()),
+});
+export type LinkedNames = ValueOf<typeof linkedNames>;
+
 /** Append new kinds: the position is the number in the log and in messages. */
 export const dataRecord = union({
   /** The first record of every epoch. */
@@ -290,6 +300,11 @@ export const dataRecord = union({
   fence: struct({ namespace }),
   /** A group that also changes pages of its items. Used since cluster version 3. */
   "paged-group": joined(group, struct({ pages: sized(list(pageChange), 0, limits.stepPagesMax) })),
+  /**
+   * Adds to the shard's link log, and trims that to `retainedBytes` (PROTOCOL §20). Used since
+   * cluster version 4.
+   */
+  link: joined(linkedNames, struct({ retainedBytes: counter() })),
 });
 
 export type DataRecord = ValueOf<typeof dataRecord>;
@@ -308,6 +323,7 @@ export type InvalidateTagRecord = Of<"invalidate-tag">;
 export type LeaseEndRecord = Of<"lease-end">;
 export type LeaseRecord = Of<"lease">;
 export type LeasesEndRecord = Of<"leases-end">;
+export type LinkRecord = Of<"link">;
 export type SetRecord = Of<"set">;
 export type SoftenKeyRecord = Of<"soften-key">;
 export type SoftenRecord = Of<"soften">;

@@ -29,6 +29,9 @@ export type OriginReads = "none" | "read_through";
 /** Whether writes also go to the origin, before or after the response (PROTOCOL §14). */
 export type WritePolicy = "cache" | "write_through" | "write_behind";
 
+/** Which changes are sent to linked clusters as invalidations (PROTOCOL §20). */
+export type LinkMode = "none" | "deletes" | "writes";
+
 /** The phase of a live migration from Redis (PROTOCOL §19). */
 export type ImportPhase = "none" | "following" | "switched" | "returning" | "finished";
 
@@ -307,6 +310,11 @@ const laterSettings = {
     default: "none",
     since: 3,
     help: "keyspace notifications, as in Redis' `notify-keyspace-events`; `Ex` is expiry",
+  }),
+  link: choice<LinkMode>("link", ["none", "deletes", "writes"], {
+    default: "none",
+    since: 4,
+    help: "what invalidates linked clusters: deletes and invalidations, or also `writes`",
   }),
 };
 

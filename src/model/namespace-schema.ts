@@ -194,7 +194,18 @@ function findProblems(config: NamespaceConfig): string[] {
     const text = "origin_adaptive: true needs an origin_concurrency, which is the most";
     problems.push(text);
   }
-  return problems;
+  return [...problems, ...linkProblems(config)];
+}
+
+function linkProblems({ link, ttlMaxMs, eviction, writePolicy }: NamespaceConfig): string[] {
+  if (link === "none") return [];
+  const risk = "another region could invalidate the only copy of an item";
+  const problems = [
+    ttlMaxMs === 0 && "needs a ttl_max, which bounds the age of values while a link is down",
+    eviction === "none" && `cannot be combined with eviction=none: ${risk}`,
+    writePolicy === "write_behind" && `cannot be combined with write_behind: ${risk}`,
+  ];
+  return problems.flatMap((problem) => (problem ? `link: ${link} ${problem}` : []));
 }
 
 function problemOf(setting: NamespaceSetting, value: unknown): string | undefined {

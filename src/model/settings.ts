@@ -80,12 +80,21 @@ export const settings = struct({
   autoBalance: since(3, flag, false),
   /** Whether hot or large shards are split without `cachectl shard split`. */
   autoSplit: since(3, flag, false),
+  /** The targets of this cluster's links, separated by commas (PROTOCOL §20). Empty = none. */
+  links: since(4, text(), ""),
 });
 export type Settings = ValueOf<typeof settings>;
 
 /** The regions that in-sync writes do without. */
 export function leftOutOf({ leftOut }: Pick<Settings, "leftOut">): string[] {
   return leftOut.split(",").filter(Boolean);
+}
+
+/** The link from a cluster to itself, which waits for its own region's database replicas. */
+export const selfLink = "self";
+
+export function linksOf({ links }: Pick<Settings, "links">): string[] {
+  return links.split(",").filter(Boolean);
 }
 
 /** The lease that the operator chose, regardless of a transition or a temporary extension. */
@@ -124,6 +133,7 @@ export function settingsForLease(leaseMs: Duration): Settings {
     // A new cluster turns both on when it reaches version 3.
     autoBalance: false,
     autoSplit: false,
+    links: "",
   };
 }
 

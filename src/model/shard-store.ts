@@ -12,6 +12,7 @@ import type {
   itemCopy,
   keyName,
   LeaseRecord,
+  LinkedNames,
   MutationOutcome,
 } from "./data-record.js";
 import type {
@@ -224,9 +225,18 @@ export type ResolvedNamespace = {
   readonly shareItems: number;
 };
 
+/** A shard's latest invalidations for linked clusters (PROTOCOL §20). */
+export type LinkLogView = {
+  /** The last entry that was dropped; 0 = none. */
+  readonly floor: Sequence;
+  readonly newest: Sequence;
+  after(position: Sequence): Iterable<{ readonly sequence: Sequence; readonly names: LinkedNames }>;
+};
+
 /** The items and tables of one shard on one node. */
 export type ShardStore = {
   readonly shard: ShardId;
+  readonly links: LinkLogView;
 
   /** The namespace with this name, according to the configs logged so far. */
   resolve(name: string): ResolvedNamespace | undefined;

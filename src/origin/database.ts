@@ -113,9 +113,11 @@ export class Database implements AsyncDisposable {
   }
 
   /** How far a replica has replayed the log; undefined when it is no replica. */
-  async replayed(): Promise<LogPosition | undefined> {
+  async replayed(signal?: AbortSignal): Promise<LogPosition | undefined> {
     const [row] = await this.rows<{ at: string | null }>(
       "SELECT CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() END AS at",
+      [],
+      signal,
     );
     return row?.at ? logPosition(row.at) : undefined;
   }

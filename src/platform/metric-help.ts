@@ -25,6 +25,10 @@ export const metricHelp: Readonly<Record<string, string>> = {
   holdfast_items_held_bytes: "Memory allocated for items, including free space.",
   holdfast_lease_confirmations_total: "Lease renewals confirmed by the Raft leader.",
   holdfast_lease_held: "1 while this node may serve as primary.",
+  holdfast_link_delivered_total: "Keys, tags and namespaces that the link's target has confirmed.",
+  holdfast_link_gaps_total: "Gaps in a shard's invalidations; each flushes the link's namespaces.",
+  holdfast_link_lag_seconds:
+    "Age of the oldest unconfirmed invalidation, plus the time without a link worker.",
   holdfast_log_lines_lost_total: "Log lines that could not be written.",
   holdfast_logins_refused_total: "Authentication failures, by reason.",
   holdfast_losses_unknown: "Failovers whose data loss is unknown until the old primary returns.",

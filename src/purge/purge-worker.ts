@@ -1,13 +1,24 @@
 // `holdfast purge`: forwards the cluster's tag and namespace invalidations to CDNs and proxies.
 
+import * as z from "zod";
 import { type CacheClient, connect } from "../sdk/cache-client.js";
+import { feedSourceOf, runFeed } from "../sdk/near/client-feed.js";
+import type { InvalidationFeed } from "../sdk/near/invalidation-feed.js";
 import { surrogateKeyOf } from "../sdk/tag-headers.js";
-import { InvalidationFeed } from "./invalidation-feed.js";
+import { positionsSchema, StateFile } from "../sdk/worker-state.js";
+import { purgeFeed } from "./purge-feed.js";
 import { type PurgeOptions, type PurgeSettings, purgeSettings } from "./purge-options.js";
 import { everything, PurgeQueue, type QueueReports } from "./purge-queue.js";
-import { type PurgeState, StateFile } from "./state-file.js";
 
 const saveMs = 1000;
+
+const stateSchema = z.object({
+  clusterId: z.string(),
+  shards: positionsSchema,
+  /** The keys that each target has yet to purge. Files of release 0.3 have none. */
+  pending: z.array(z.object({ target: z.string(), keys: z.array(z.string()) })).default([]),
+});
+type PurgeState = z.output<typeof stateSchema>;
 
 export type PurgeReports = QueueReports & {
   readonly onWarning: (message: string, fields: Readonly<Record<string, string>>) => void;
@@ -27,8 +38,9 @@ export class PurgeWorker implements AsyncDisposable {
   readonly #cache: CacheClient;
   readonly #queues: readonly PurgeQueue[];
   readonly #feed: InvalidationFeed;
+  readonly #stopFeed: () => void;
   readonly #reports: PurgeReports;
-  readonly #stateFile: StateFile | undefined;
+  readonly #stateFile: StateFile<PurgeState> | undefined;
   readonly #saveTimer = setInterval(() => void this.#save(), saveMs);
   readonly #counts = { purged: 0, failures: 0 };
   #lastFullPurge = { reason: "", purged: 0 };
@@ -49,22 +61,23 @@ export class PurgeWorker implements AsyncDisposable {
         },
       });
     });
-    this.#stateFile = settings.state === undefined ? undefined : new StateFile(settings.state);
+    this.#stateFile =
+      settings.state === undefined ? undefined : new StateFile(settings.state, stateSchema);
     const saved = this.#stateFile?.read();
     const state = saved?.clusterId === cache.map.clusterId ? saved : undefined;
     this.#resume(state);
-    this.#feed = new InvalidationFeed({
-      cache,
+    this.#feed = purgeFeed({
+      source: feedSourceOf(cache, (node, error) => {
+        reports.onWarning("cannot subscribe to invalidations", { node, reason: String(error) });
+      }),
       name: settings.name,
       namespaces: settings.namespaces,
       positions: state?.shards ?? {},
       purgeTags: (tags) => this.#purge(tags.map(surrogateKeyOf)),
       purgeAll: (reason) => this.#purgeAll(reason),
       flushed: () => Promise.all(this.#queues.map((queue) => queue.flushed())),
-      onError: (node, error) => {
-        reports.onWarning("cannot subscribe to invalidations", { node, reason: String(error) });
-      },
     });
+    this.#stopFeed = runFeed(cache, this.#feed);
   }
 
   /**
@@ -91,7 +104,7 @@ export class PurgeWorker implements AsyncDisposable {
 
   async close(): Promise<void> {
     clearInterval(this.#saveTimer);
-    this.#feed.close();
+    this.#stopFeed();
     for (const queue of this.#queues) queue.close();
     await this.#save();
     await this.#cache.close();
@@ -129,7 +142,7 @@ export class PurgeWorker implements AsyncDisposable {
     try {
       await this.#stateFile?.write(() => ({
         clusterId: this.#cache.map.clusterId,
-        shards: this.#feed.positions(),
+        shards: this.#feed.positions.saved(),
         pending: this.#queues.map((queue) => ({ target: queue.name, keys: queue.pending() })),
       }));
     } catch (error) {

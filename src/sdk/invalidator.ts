@@ -60,10 +60,12 @@ export type InvalidateOptions = CallOptions & {
    * Who must apply the invalidation before the call resolves:
    * - `primary`: the primary of each affected shard
    * - `in-sync` (default): every in-sync replica
-   * - `region`: every replica in the client's region
-   * - `all`: every replica and every near cache
+   * - `region`: every replica in the client's region, and a link to its database replicas
+   * - `all`: every replica, near cache and linked cluster
    */
   readonly wait?: InvalidateWait | undefined;
+  /** Neither sends the invalidation to linked clusters nor waits for them. Default: false. */
+  readonly local?: boolean | undefined;
 };
 
 /** @throws {CacheError} INVALID_ARGUMENT naming the invalid option */
@@ -160,6 +162,7 @@ export class Invalidator {
     const patience = wait > waits["in-sync"] ? everybodyTimeoutMs : tryTimeoutMs;
     // The receiving node may be in another region.
     const region = options.wait === "region" ? this.#parts.router.region : "";
+    const message = { ...request, wait, mode, region, local: options.local === true };
     const tried = new Set<string>();
     let uncertain = false;
     for (let attempt = 1; ; attempt++) {
@@ -168,7 +171,7 @@ export class Invalidator {
       try {
         const target = { pool, address, timeoutMs, signal: options.signal };
         const method = cacheServiceDefinition.invalidate;
-        return receiptOf(await callUnary(method, { ...request, wait, mode, region }, target));
+        return receiptOf(await callUnary(method, message, target));
       } catch (error) {
         if (!(error instanceof CacheError)) throw error;
         if (error.retryable) detours?.failed(address);

@@ -30,7 +30,7 @@ export type Receipt = {
   readonly shards: readonly ShardReceipt[];
   /** By node id, the milliseconds until that node had applied the whole invalidation, if known. */
   readonly appliedMs: Readonly<Record<string, number>>;
-  /** By region, the largest `appliedMs` of its nodes. */
+  /** By region, the largest `appliedMs` of its nodes; by link, the time until it confirmed. */
   readonly regionsMs?: Readonly<Record<string, number>>;
   /** The version of the shard map at the responding node. */
   readonly mapVersion: number;
@@ -64,7 +64,7 @@ export function withRegions(
 ): Receipt {
   const regionsMs: Record<string, number> = {};
   for (const [node, ms] of Object.entries(receipt.appliedMs)) {
-    const region = nodes.get(node)?.region;
+    const region = nodes.get(node)?.region ?? /^link (.+)/.exec(node)?.[1];
     if (region !== undefined) regionsMs[region] = Math.max(regionsMs[region] ?? 0, ms);
   }
   return { ...receipt, regionsMs };
@@ -86,6 +86,24 @@ export type InvalidationTrace = {
 
 /** A node or near cache, and the milliseconds until it applied the invalidation; null = not yet. */
 export type ReachedView = { readonly name: string; readonly ms: number | null };
+
+/** The state of a link from this cluster to another. */
+export type LinkView = {
+  readonly name: string;
+  /** Whether every primary has a recent report from the link's worker. */
+  readonly isConnected: boolean;
+  /** The age of the oldest unconfirmed invalidation, plus the time without a worker. */
+  readonly lagMs: number;
+  /** The approximate number of unconfirmed keys, tags and namespaces. */
+  readonly pending: number;
+  /** Why the link is not making progress; null = no known reason. */
+  readonly error: string | null;
+};
+
+export function linkViewOf(link: cache.v1.ListLinksResponse.Link): LinkView {
+  const { name, connected: isConnected, lagMs, pending, error } = link;
+  return { name, isConnected, lagMs, pending, error: error || null };
+}
 
 export function invalidationTraceOf(reply: cache.v1.TraceResponse): InvalidationTrace {
   const reached = ({ name, ms }: cache.v1.Reached): ReachedView => ({ name, ms: ms ?? null });

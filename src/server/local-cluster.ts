@@ -32,6 +32,7 @@ import {
   withoutDoors,
 } from "./local/cluster-plan.js";
 import { isSecured } from "./local/credential-paths.js";
+import { runLinkedRegions } from "./local/linked-regions.js";
 import { administrator, ensureToken, prepareCredentials } from "./local/local-credentials.js";
 import { NodeProcess } from "./local/node-process.js";
 import { watchParent } from "./local/parent-watch.js";
@@ -40,6 +41,10 @@ import { regionsOf, settleAtHome } from "./local/regions.js";
 const flagSpecs: FlagSpecs = {
   nodes: { value: "N", help: "number of nodes (default: 3)" },
   regions: { value: "NAME:N,…", help: "nodes per region, such as eu:2,us:2; home region first" },
+  linked: {
+    value: "NAME,…",
+    help: "run a linked cluster of one node per region, such as eu,us,ap",
+  },
   shards: { value: "N", help: firstShardsHelp },
   data: { value: "DIR", help: "data directory (default: ./.holdfast)" },
   "base-port": { value: "PORT", help: `gRPC port of n1 (default: ${defaultBasePort})` },
@@ -86,6 +91,7 @@ async function run(words: readonly string[]): Promise<void> {
     return;
   }
   const wish = wishOf(flags);
+  if (flags.has("linked")) return runLinkedRegions(flags, wish);
   const plan = planCluster(wish);
   const busy = await busyAddresses(plan.flatMap((node) => [node.address, node.httpAddress]));
   if (busy.length > 0) {

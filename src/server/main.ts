@@ -10,6 +10,7 @@ if (word === "dev") await import("./local-cluster.js");
 else if (word === "cert") await import("./cert-program.js");
 else if (word === "origin") await import("./origin-program.js");
 else if (word === "purge") await import("./purge-program.js");
+else if (word === "link") await import("./link-program.js");
 else if (word === "controller") await import("./controller-program.js");
 else if (process.argv.some(maySaySeveral)) await import("./processes/program.js");
 else await import("./program.js");

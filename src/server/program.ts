@@ -63,6 +63,7 @@ async function run(words: readonly string[]): Promise<void> {
         "  holdfast cert        create a CA and certificates for nodes and users\n" +
         "  holdfast controller  run the Kubernetes controller of the Helm chart\n" +
         "  holdfast origin      run a worker for PostgreSQL CDC, read-through and write-through\n" +
+        "  holdfast link        forward invalidations to the clusters of other regions\n" +
         "  holdfast purge       purge CDN and proxy caches on invalidation\n",
     );
     return;

@@ -34,6 +34,7 @@ export const floors = {
     "origin",
     "importer",
     "purge",
+    "link",
     "kubernetes",
     "console",
   ],

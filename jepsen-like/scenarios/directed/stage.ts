@@ -63,9 +63,10 @@ export class Stage {
   #wholeCheckAt = 0;
 
   constructor(
-    options: Pick<SimClusterOptions, "seed" | "knobs" | "recording"> & Pick<Asks, "print">,
+    options: Pick<SimClusterOptions, "seed" | "knobs" | "recording" | "scheduler"> &
+      Pick<Asks, "print">,
   ) {
-    const { seed, knobs, print, recording } = options;
+    const { seed, knobs, print, recording, scheduler } = options;
     this.#recording = recording;
     this.#seed = seed;
     this.settings = knobs.settings;
@@ -74,6 +75,7 @@ export class Stage {
       knobs,
       isInsync,
       recording,
+      scheduler,
       ...(print === undefined ? {} : { print }),
     });
     this.#wire = new Wire(this.cluster.network);

@@ -83,6 +83,8 @@ export type SimClusterOptions = {
   readonly knobs: ClusterKnobs;
   /** Whether a namespace's plain writes are in-sync. */
   readonly isInsync: (namespace: string) => boolean;
+  /** The clock of a world with several clusters. Default: one of its own. */
+  readonly scheduler?: Scheduler | undefined;
   readonly print?: (line: string) => void;
   readonly recording?: Recording | undefined;
 };
@@ -107,7 +109,7 @@ const wholeCheckMs = 2000;
 const mayMoveRaft = new Set<WakeReason>(["raft", "timer", "disk", "signal"]);
 
 export class SimCluster {
-  readonly scheduler = new Scheduler();
+  readonly scheduler: Scheduler;
   readonly metrics = new SimMetrics();
   readonly facts = noFacts();
   readonly history = new History();
@@ -155,7 +157,8 @@ export class SimCluster {
       recording.history = this.history;
       this.#sampleAt = sampleMs;
     }
-    const { scheduler } = this;
+    const { scheduler = new Scheduler() } = options;
+    this.scheduler = scheduler;
     this.knobs = knobs;
     this.random = new Random(seed);
     this.trace = new Trace(options.print);

@@ -1,5 +1,6 @@
 {{- if .Values.networkPolicy.enabled }}
 {{- $name := include "holdfast.name" . }}
+{{- $link := .Values.link | default dict }}
 # Restricts ingress only, so DNS and the Kubernetes API remain reachable.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -16,7 +17,7 @@ spec:
             matchExpressions:
               - key: app
                 operator: In
-                values: [{{ quote $name }}, {{ $name }}-controller{{ if .Values.policy }}, {{ $name }}-policy{{ end }}]
+                values: [{{ quote $name }}, {{ $name }}-controller{{ if or $link.targets $link.replicas $link.delay }}, {{ $name }}-link{{ end }}{{ if .Values.policy }}, {{ $name }}-policy{{ end }}]
     {{- /* A rule with an empty `from` would allow all sources. */}}
     {{- with .Values.networkPolicy.clients }}
     - from: {{ toJson . }}

@@ -181,7 +181,7 @@ export class QueryCache {
   }
 
   async #invalidateTags(tags: readonly string[]): Promise<void> {
-    await (await this.#source.items()).invalidateTags(tags, { wait: "all" });
+    await (await this.#source.items()).invalidateTags(tags, { wait: "all", local: true });
   }
 
   /** Reasons to bypass the cache that are known without asking the database or the worker. */

@@ -86,6 +86,7 @@ const items: Readonly<Record<string, AccessRule>> = {
 
 const invalidations: Readonly<Record<string, AccessRule>> = {
   Subscribe: parts("read"),
+  ListLinks: cluster("see"),
   Trace: {
     ...cluster("see"),
     hides: (response: Spaced, seen) => {

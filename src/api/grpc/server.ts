@@ -22,7 +22,7 @@ import { type CacheBackend, cacheHandlers } from "./cache-handlers.js";
 import { callerOf, guarded, provenNode } from "./guarded.js";
 import { type ImportBackend, ImportStreams } from "./import-streams.js";
 import { addReflection, HealthService } from "./introspection.js";
-import { traceHandler } from "./invalidate-translation.js";
+import { listLinksHandler, traceHandler } from "./invalidate-translation.js";
 import { NodeRelay, type RelayBackend } from "./node-relay.js";
 import { type OriginBackend, OriginStreams } from "./origin-streams.js";
 import { FrameListener, type StreamHandler } from "./session/frame-listener.js";
@@ -140,6 +140,7 @@ export class GrpcServer {
     server.addService(invalidationServiceWithFrames, {
       subscribe: this.#subscribers.accept,
       trace: traceHandler(context, options.cache.invalidations.receipts),
+      listLinks: listLinksHandler(context, options.cache.invalidations.subscriptions.links),
     });
     server.addService(tolerant(originServiceDefinition), {
       ...this.#origins.handlers,

@@ -21,6 +21,8 @@ type Call = ServerDuplexStream<Buffer, Buffer>;
 const { SubscribeRequest, SubscribeResponse } = cache.v1;
 /** Filters remembered for the roles of one user. */
 const filtersMax = 64;
+/** Characters kept of a link worker's error message. */
+const errorMax = 500;
 const asIs = (bytes: Buffer): Buffer => bytes;
 const path = "/cache.v1.InvalidationService/Subscribe";
 
@@ -90,6 +92,9 @@ export class SubscribeStreams {
             const refusal = guard.mayDo(caller, "read", one);
             if (refusal !== undefined) throw refusal;
           }
+          // A link reads every linked namespace, and its reports complete other callers' receipts.
+          const denied = subscriber.link && guard.mayDo(caller, "write", undefined);
+          if (denied) throw denied;
           const followed = view === undefined ? namespaces : this.#within(view, namespaces);
           subscribed = this.#subscriptions.open({ ...subscriber, namespaces: followed, tell });
         }
@@ -145,6 +150,7 @@ function subscriberOf(request: cache.v1.SubscribeRequest) {
   }
   return {
     name: clientId,
+    link: request.link || undefined,
     neverLapses,
     ignoresKeys,
     namespaces: namespaces.length === 0 ? undefined : new Set(namespaces.map(namespaceName)),
@@ -154,9 +160,14 @@ function subscriberOf(request: cache.v1.SubscribeRequest) {
 
 /** @throws {CacheError} INVALID_ARGUMENT when a position is out of range */
 function take(subscribed: Subscribed, request: cache.v1.SubscribeRequest): void {
-  const { positions, following, probe, reached } = request;
+  const { positions, following, probe, reached, report } = request;
   if (positions.length > 0) subscribed.follow(positions.map(positionOf), following);
   if (reached !== 0) subscribed.reached(reached);
+  if (report) {
+    const { delivered, lagMs, pending, error } = new cache.v1.LinkReport(report);
+    const positions = delivered.map((one) => positionOf(new cache.v1.ShardPosition(one)));
+    subscribed.report({ delivered: positions, lagMs, pending, error: error.slice(0, errorMax) });
+  }
   if (probe !== 0) subscribed.probe(probe);
 }
 
@@ -193,19 +204,14 @@ function newsMessage(news: ShardNews): cache.v1.ShardNews.$Properties {
 
 function eventMessage(event: Forget): cache.v1.ShardNews.Event.$Shape {
   const { sequence: at } = event;
+  if (event.kind === "lost") return { target: "lostAfter", lostAfter: event.after, sequence: at };
+  const { namespace, soft = false } = event;
   switch (event.kind) {
     case "key":
-      return { namespace: event.namespace, target: "key", key: event.key, sequence: at };
+      return { namespace, target: "key", key: event.key, sequence: at, soft };
     case "tag":
-      return { namespace: event.namespace, target: "tag", tag: event.tag, sequence: at };
+      return { namespace, target: "tag", tag: event.tag, sequence: at, soft };
     case "namespace":
-      return {
-        namespace: event.namespace,
-        target: "wholeNamespace",
-        wholeNamespace: true,
-        sequence: at,
-      };
-    case "lost":
-      return { target: "lostAfter", lostAfter: event.after, sequence: at };
+      return { namespace, target: "wholeNamespace", wholeNamespace: true, sequence: at, soft };
   }
 }

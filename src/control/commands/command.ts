@@ -97,6 +97,7 @@ const settingsChange = struct({
   leaseUsualMs: lackable(since(3, optional(counter()), undefined), undefined),
   autoBalance: lackable(since(3, optional(flag), undefined), undefined),
   autoSplit: lackable(since(3, optional(flag), undefined), undefined),
+  links: lackable(since(4, optional(text()), undefined), undefined),
 });
 
 /** One change of the control state. Add new kinds at the end, with their version. */

@@ -32,6 +32,7 @@ export function applyBeginMerge(draft: Draft, { at, reason }: BeginMerge): Comma
   if (shard === undefined || other === undefined) {
     return refused(draft, "CONFLICT", `slot ${at} is not the boundary between two shards`);
   }
+  if (isLinked(draft)) return refused(draft, "CONFLICT", linkedText);
   const [earlier = mergeOf(draft.underWay)] = splitsByShard(draft.underWay).values();
   if (earlier !== undefined) {
     const text = `operation ${earlier.id} ${earlier.kind}s shard ${earlier.shard}`;
@@ -42,11 +43,21 @@ export function applyBeginMerge(draft: Draft, { at, reason }: BeginMerge): Comma
   return done(draft, id);
 }
 
+const linkedText =
+  "shards cannot be merged while a namespace is linked: other regions would have to flush it";
+
+function isLinked({ namespaces }: Pick<ControlState, "namespaces">): boolean {
+  // ⚑ link-refuses-merges
+  return [...namespaces.values()].some(({ config }) => config.link !== "none");
+}
+
 /** Why the shards of a merge cannot pause for it now; undefined = they can. */
 export function mergeObstacle(
-  { shards, nodes, underWay }: Pick<ControlState, "shards" | "nodes" | "underWay">,
+  state: Pick<ControlState, "shards" | "nodes" | "underWay" | "namespaces">,
   merge: MergeOperation,
 ): string | undefined {
+  const { shards, nodes, underWay } = state;
+  if (isLinked(state)) return linkedText;
   const paused = pausedBy(merge, shards);
   const moves = movesByShard(underWay);
   for (const shard of paused) {

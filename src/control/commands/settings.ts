@@ -13,7 +13,7 @@ import { placementRefusal, regionChange, timedForRegions } from "./region-settin
 
 /** Applies all given settings, or none. */
 export function applyChangeSettings(draft: Draft, command: ChangeSettings): CommandResult {
-  const { leaseMs, leaseUsualMs, copies, returnWaitMs, ...others } = command.change;
+  const { leaseMs, leaseUsualMs, copies, returnWaitMs, links, ...others } = command.change;
   const { autoUpgrade, autoVoters, autoBalance, autoSplit, ...regional } = others;
   const refusal =
     leaseMs !== undefined && !isLease(leaseMs)
@@ -32,6 +32,7 @@ export function applyChangeSettings(draft: Draft, command: ChangeSettings): Comm
   if (autoBalance !== undefined) settings = { ...settings, autoBalance };
   if (autoSplit !== undefined) settings = { ...settings, autoSplit };
   if (returnWaitMs !== undefined) settings = { ...settings, returnWaitMs };
+  if (links !== undefined) settings = { ...settings, links };
   if (leaseMs !== undefined) settings = withPatience(settings, leaseMs, leaseUsualMs);
   else if (regions.changes.length > 0) settings = timedForRegions(settings, before);
   draft.changeSettings(settings);
@@ -49,6 +50,7 @@ export function applyChangeSettings(draft: Draft, command: ChangeSettings): Comm
     autoBalance === undefined ? [] : [`auto_balance ${autoBalance ? "on" : "off"}`],
     autoSplit === undefined ? [] : [`auto_split ${autoSplit ? "on" : "off"}`],
     returnWaitMs === undefined ? [] : [`return_wait ${before.returnWaitMs} → ${returnWaitMs} ms`],
+    links === undefined ? [] : [`links ${before.links || "none"} → ${links || "none"}`],
     regions.changes,
   ];
   draft.note({ kind: "settings", reason: changes.flat().join(", ") });

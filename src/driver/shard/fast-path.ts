@@ -12,6 +12,7 @@ import type { KeySampler } from "../hot-keys/key-sampler.js";
 import type { KeyUses } from "../hot-keys/key-uses.js";
 import type { CopyDemands } from "./copy-demands.js";
 import type { Waiter, WritePromise } from "./held-replies.js";
+import type { LinkRecords } from "./link-records.js";
 import type { LongSteps } from "./long-steps.js";
 import type { ShardAnswers } from "./shard-answers.js";
 
@@ -23,6 +24,7 @@ export type ShardFastPathParts = {
   readonly answers: ShardAnswers;
   readonly demands: CopyDemands;
   readonly longSteps: LongSteps;
+  readonly links: LinkRecords;
   /** Says whether the copy's effects will be carried out anyway. */
   readonly driver: Listable;
   readonly mayServe: () => boolean;
@@ -101,6 +103,7 @@ export class ShardFastPath {
     if (this.#parts.longSteps.isRunningOn(store)) return false;
     item.time = replica.shardTime(now);
     item.stamp = replica.last();
+    if (this.#parts.links.sendsWrites(item.namespace)) return this.#evaluate(item, now);
     const evictions = store.decidePlain(item);
     if (evictions === undefined) return this.#evaluate(item, now);
     if (item.insync && !(mayWait && this.#mayAwait(item))) return false;

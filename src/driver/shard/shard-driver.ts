@@ -63,6 +63,7 @@ import { KeyUses } from "../hot-keys/key-uses.js";
 import { ConfigLog, type LatestNews } from "./config-records.js";
 import { CopyDemands, readBy, waitsForPrimaryOnly } from "./copy-demands.js";
 import { ShardFastPath, type ShardFastPathParts } from "./fast-path.js";
+import { type Cause, LinkRecords } from "./link-records.js";
 import type { LoadEnds } from "./load-ends.js";
 import type { LongSteps } from "./long-steps.js";
 import { leaseEndOf, nearTerms } from "./near-terms.js";
@@ -145,6 +146,7 @@ export class ShardDriver {
   /** When this copy last heard from its primary. */
   #heardAt: Instant = longAgo;
   readonly #configs: ConfigLog;
+  readonly #links: LinkRecords;
   /** The last record at the last tick. */
   #tickedTo: Sequence = noSequence;
   /** The slot where the shard is split once it is released. */
@@ -184,6 +186,7 @@ export class ShardDriver {
       dirty: () => options.dirty(this),
     });
     this.#configs = new ConfigLog(store);
+    this.#links = new LinkRecords(store);
     this.#loads = new ShardLoads({
       ...shared,
       shard,
@@ -205,6 +208,7 @@ export class ShardDriver {
       answers: this.#answers,
       demands: this.#demands,
       driver: this,
+      links: this.#links,
       longSteps: options.longSteps,
       evict: (evictions, now) => this.#evict(evictions, now),
       appended: (records, now) => this.#appended(records, now),
@@ -254,6 +258,7 @@ export class ShardDriver {
     if (newEpoch || !this.#isPrimary()) this.#flushes.beginAnew();
     if (!this.#isPrimary()) this.#configs.retire();
     else {
+      this.#links.follow(state, shard.slots);
       if (newEpoch) this.#noteOutage(state, now);
       if (newEpoch) this.#loads.beginEpoch(shard.takeover, now);
       this.logConfigs(state, now);
@@ -273,6 +278,7 @@ export class ShardDriver {
    */
   logConfigs(state: ControlState, now: Instant, latest?: LatestNews): void {
     if (!this.replica.isPrimary()) return;
+    this.#links.follow(state, this.#slots());
     const records = this.#configs.take(state, this.#slots(), latest);
     if (records.length > 0) this.#append(records, now);
   }
@@ -508,10 +514,12 @@ export class ShardDriver {
     const doubtful = [...namespaces.values()].filter(isDoubtful).map(({ id }) => id);
     // ⚑ long-outage-is-distrusted
     this.#append([{ kind: "distrust", namespaces: doubtful }], now);
+    const links = this.#links.ofDistrusted(doubtful);
+    if (links.length > 0) this.#append(links, now);
   }
 
-  #append(records: readonly DataRecord[], now: Instant): Sequence {
-    const last = this.replica.append(records, now);
+  #append(records: readonly DataRecord[], now: Instant, cause?: Cause): Sequence {
+    const last = this.replica.append(this.#links.with(records, cause), now);
     this.#appended(records, now);
     return last;
   }
@@ -606,7 +614,7 @@ export class ShardDriver {
       const repeated = evaluation.kind === "answer" && evaluation.status === "REPEATED";
       return refuse(call, repeated ? indeterminate(obstacle.message) : obstacle);
     }
-    const sequence = this.#effect(evaluation, call.now);
+    const sequence = this.#effect(request, evaluation, call.now);
     // ⚑ ack-needs-copies
     const need = insync ? sequence : readBy(evaluation);
     const reply = (): DataReply =>
@@ -630,10 +638,15 @@ export class ShardDriver {
   }
 
   /** Logs and applies an evaluation. Returns the sequence that its reply reveals. */
-  #effect(evaluation: Exclude<Evaluation, { kind: "refuse" }>, now: Instant): Sequence {
+  #effect(
+    request: MutationRequest,
+    evaluation: Exclude<Evaluation, { kind: "refuse" }>,
+    now: Instant,
+  ): Sequence {
     if (evaluation.kind !== "apply") return evaluation.reveals;
     if (evaluation.elsewhere !== undefined) this.#evict(evaluation.elsewhere, now);
-    return this.#append(evaluation.records, now);
+    // ⚑ link-sends-absent
+    return this.#append(evaluation.records, now, { request });
   }
 
   #evict(evictions: readonly Eviction[], now: Instant): void {

@@ -181,8 +181,10 @@ export class Invalidations {
   async #invalidate(
     { namespace: name, kind }: Part,
     names: readonly string[],
-    options: { readonly signal: AbortSignal; readonly timeoutMs: number },
+    terms: { readonly signal: AbortSignal; readonly timeoutMs: number },
   ): Promise<void> {
+    // Each region has its own origin worker, which knows when its replicas have the change.
+    const options = { ...terms, local: true };
     const namespace = this.#cache.namespace(name);
     // Never by deletes: with write_through, they would delete the rows.
     if (kind === "keys") await namespace.invalidateKeys(names, options);

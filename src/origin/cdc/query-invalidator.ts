@@ -74,7 +74,7 @@ export class QueryInvalidator implements Disposable {
     this.board = new QueryBoard({ ...parts, databaseId: id, unread: this.#unread });
     this.#near = new NearConfirmation({
       invalidate: (tags, timeoutMs) =>
-        this.#items.invalidateTags(tags, { wait: "all", timeoutMs, signal }),
+        this.#items.invalidateTags(tags, { wait: "all", local: true, timeoutMs, signal }),
       fencedNodes: () =>
         [...client.map.nodes].flatMap(([node, { state }]) => (state === "FENCED" ? node : [])),
       onConfirmed: (position) => this.#confirm(position),
@@ -171,7 +171,7 @@ export class QueryInvalidator implements Disposable {
     // Frees the memory of results that will never be used again.
     const paused = changed.filter((table) => this.#unread.stateOf(table) === "paused");
     const tags = paused.flatMap((table) => tableWideTags(this.#id, table));
-    if (tags.length > 0) await this.#items.invalidateTags(tags, { signal });
+    if (tags.length > 0) await this.#items.invalidateTags(tags, { local: true, signal });
   }
 
   #confirm(position: LogPosition): void {

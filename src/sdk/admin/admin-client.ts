@@ -12,7 +12,12 @@ import { callUnary, checkArrival } from "../call/unary-call.js";
 import { type Key, keyBytes } from "../item-fields.js";
 import { type ClusterSettingsView, clusterSettingsOf } from "../map/cluster-view.js";
 import { nodeStateNumber } from "../map/wire-records.js";
-import { type InvalidationTrace, invalidationTraceOf } from "../receipt.js";
+import {
+  type InvalidationTrace,
+  invalidationTraceOf,
+  type LinkView,
+  linkViewOf,
+} from "../receipt.js";
 import { AdminCalls, type AdminParts, waitOf } from "./admin-calls.js";
 import type { AdminOptions } from "./admin-options.js";
 import {
@@ -379,6 +384,12 @@ export class AdminClient {
     return invalidationTraceOf(
       await this.#calls.ask(invalidationServiceDefinition.trace, { id }, options),
     );
+  }
+
+  /** Lists the links from this cluster to others, with their lag. */
+  async links(options: AdminOptions = {}): Promise<readonly LinkView[]> {
+    const { links } = await this.#calls.ask(invalidationServiceDefinition.listLinks, {}, options);
+    return links.map(linkViewOf);
   }
 
   /** Lists the connected origin workers, sorted by name. */

@@ -49,6 +49,8 @@ export type ClusterSettingsView = VersionView & {
   readonly autoSplit: boolean;
   /** Milliseconds to wait for a stopped node to return before its replicas are replaced. */
   readonly returnWaitMs: number;
+  /** The linked clusters that `wait: "all"` waits for. Absent if there are none. */
+  readonly links?: readonly string[];
   /** The multi-region settings; null without a home region. */
   readonly regions: RegionSettingsView | null;
 };
@@ -76,7 +78,8 @@ export function clusterSettingsOf(reply: cache.v1.ClusterSettings): ClusterSetti
   const automatic = { autoUpgrade, autoVoters, autoBalance, autoSplit };
   const general = { leaseMs, copies, ...automatic, returnWaitMs: reply.returnWait };
   const regions = reply.regions ? regionSettingsOf(reply.regions) : null;
-  return { ...versionViewOf(version, reply), ...general, regions };
+  const links = reply.links.length > 0 ? { links: reply.links } : {};
+  return { ...versionViewOf(version, reply), ...general, ...links, regions };
 }
 
 export function regionSettingsOf(

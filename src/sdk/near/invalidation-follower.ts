@@ -1,7 +1,8 @@
 // Keeps a subscription to every shard at its primary, across failovers, moves and broken streams.
-// The near cache and the CDN purger consume its events.
+// The near cache, the CDN purger and the link worker consume its events.
 
 import type { cache } from "../../gen/messages.js";
+import type { ShardId } from "../../model/ids.js";
 import type { Router } from "../map/router.js";
 import type { ShardView } from "../map/shard-view.js";
 import type { NearShard } from "./near-shard.js";
@@ -98,6 +99,18 @@ export class InvalidationFollower {
   tick(): void {
     this.settle();
     for (const { stream } of this.#streams.values()) stream.probe();
+  }
+
+  /** Sends each node the request for the shards that are followed there, if there is one. */
+  send(
+    requestFor: (
+      follows: (shard: ShardId) => boolean,
+    ) => cache.v1.SubscribeRequest.$Properties | undefined,
+  ): void {
+    for (const { stream, connection } of this.#streams.values()) {
+      const request = requestFor((shard) => stream.has(shard));
+      if (request !== undefined) connection.send(request);
+    }
   }
 
   /** Ends all streams. */

@@ -51,6 +51,10 @@ export class NearStream {
     return this.#followed.get(shard.id)?.shard === shard;
   }
 
+  has(shard: ShardId): boolean {
+    return this.#followed.has(shard);
+  }
+
   /** Whether the node has started to send the shard's events. */
   receives(shard: NearShard): boolean {
     return this.#begun.has(shard);
@@ -175,7 +179,9 @@ function newsOf(news: cache.v1.ShardNews): NearNews {
     sequence: sequence(news.sequence),
     slots: news.slots ? slotRangeOf(news.slots) : undefined,
     gap: news.gap,
-    events: news.events.map((event) => ({ sequence: event.sequence, ...eventOf(event) })),
+    events: news.events.map((event) => {
+      return { sequence: event.sequence, soft: event.soft, ...eventOf(event) };
+    }),
   };
 }
 

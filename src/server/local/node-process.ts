@@ -66,8 +66,8 @@ export class NodeProcess {
   }
 }
 
-/** The node's program next to this one, compiled or not. */
-function mainModule(): string {
+/** The `holdfast` program next to this one, compiled or not. */
+export function mainModule(): string {
   const extension = extname(fileURLToPath(import.meta.url));
   return fileURLToPath(new URL(`../main${extension}`, import.meta.url));
 }

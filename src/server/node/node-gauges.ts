@@ -13,6 +13,7 @@ import { Slices } from "../../platform/slices.js";
 import { countedBy } from "../../service/admin/namespace-statistics.js";
 import { regionCountsOf } from "../../service/admin/region-statistics.js";
 import type { CacheService } from "../../service/cache-service.js";
+import type { LinkProgress } from "../../service/link/link-progress.js";
 import type { Flushes } from "../../service/origin/flushes.js";
 
 /** The metric's label for each cause of evictions. */
@@ -102,6 +103,14 @@ export function measureFlushes(flushes: Flushes, metrics: PrometheusMetrics): vo
     { labels: { result: "done" }, value: done },
     { labels: { result: "failed" }, value: failed },
   ]);
+}
+
+/** Nodes report the lag, so that it keeps growing when the worker is down. */
+export function measureLinks(links: LinkProgress, metrics: PrometheusMetrics): void {
+  const rows = links
+    .local()
+    .map(({ name, lagMs }) => ({ labels: { link: name }, value: lagMs / 1000 }));
+  metrics.show({ name: "holdfast_link_lag_seconds", kind: "gauge" }, rows);
 }
 
 const flushGauges: Readonly<Record<string, (stats: FlushStats) => number>> = {

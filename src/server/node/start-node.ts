@@ -40,6 +40,7 @@ import { timedLogStore } from "../../platform/timed-log-store.js";
 import { defaultRaftConfig, timingForLease } from "../../raft/config.js";
 import { usualSlice } from "../../redis/types/work.js";
 import type { CacheService } from "../../service/cache-service.js";
+import type { LinkProgress } from "../../service/link/link-progress.js";
 import { createNodeServices, type NodeServices } from "../../service/node-services.js";
 import type { Flushes } from "../../service/origin/flushes.js";
 import type { RequestMeter } from "../../service/traffic/request-meter.js";
@@ -49,7 +50,7 @@ import { guardOf, insecurityOf, openTls } from "../config/node-security.js";
 import { stepProgramFor, stepThreadProgram } from "../step-world.js";
 import { adaptLeases } from "./adaptive-lease.js";
 import { ClusterGauges } from "./cluster-gauges.js";
-import { measureFlushes, measureNode } from "./node-gauges.js";
+import { measureFlushes, measureLinks, measureNode } from "./node-gauges.js";
 import { openRedisListeners } from "./open-redis-listeners.js";
 import { Outside } from "./outside.js";
 import { notReady, unhealthy } from "./readiness.js";
@@ -161,8 +162,17 @@ async function compose(
   const shown = consoleOf({ node, backend, meter, guard, items, redis, isSecure: !!tls });
   const counted = { transport, metrics, meter, syncs, byNamespace: config.namespaceMetrics };
   const { flushes } = origins;
+  const { links } = services.data.invalidations.subscriptions;
   const commands = restApiOf(node, grpc, { redis, guard, bounds });
-  const http = httpServer(node, { cache, flushes, guard, ...counted, console: shown, commands });
+  const http = httpServer(node, {
+    cache,
+    flushes,
+    links,
+    guard,
+    ...counted,
+    console: shown,
+    commands,
+  });
   await grpc.listen(config.listen, tls?.doors);
   if (config.http !== "")
     await http.listen(config.http, tls && ((hear) => tls.doors.secured(hear)));
@@ -244,6 +254,7 @@ function httpServer(
   {
     cache,
     flushes,
+    links,
     guard,
     metrics,
     meter,
@@ -257,6 +268,7 @@ function httpServer(
     readonly commands: RestApi;
     readonly byNamespace: boolean;
     readonly flushes: Flushes;
+    readonly links: LinkProgress;
     readonly syncs: Latencies;
     readonly meter: RequestMeter;
     readonly console: Console;
@@ -282,6 +294,7 @@ function httpServer(
     metrics: async (seen) => {
       await measureNode(node, { cache, metrics, byNamespace });
       measureFlushes(flushes, metrics);
+      measureLinks(links, metrics);
       transport.measure();
       cluster.measure(metrics);
       requests.measure(metrics);

@@ -81,6 +81,11 @@ export class ClusterAdmin {
     options: Pick<ChangeTerms, "deadline" | "dryRun">,
     done: (error: CacheError | undefined) => void,
   ): void {
+    const { clusterVersion: present } = this.#node.state;
+    if (change.links && present < 4) {
+      done(needsVersion("links", { needed: 4, present }));
+      return;
+    }
     const misplaced = this.#misplacedVotes(change);
     if (misplaced !== undefined) {
       done(new CacheError("CONFLICT", misplaced));

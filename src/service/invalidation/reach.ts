@@ -4,8 +4,10 @@ import { after, type Instant } from "../../base/time.js";
 import { holdsItems, memberOf } from "../../control/state/registry.js";
 import type { ShardDriver } from "../../driver/shard/shard-driver.js";
 import type { NodeId, Sequence, ShardId } from "../../model/ids.js";
+import { linksOf, selfLink } from "../../model/settings.js";
 import { followersOf, hasMember, type Member, sameMember } from "../../model/shard-map.js";
 import type { DataNode } from "../data-node.js";
+import type { LinkProgress } from "../link/link-progress.js";
 import { decodeQuestion, type Reach, type ReachQuestion, reachAnswer } from "./reach-message.js";
 import { lapseMs } from "./subscription.js";
 import type { Listener, Subscriptions } from "./subscriptions.js";
@@ -16,6 +18,7 @@ type ObservedShard = {
   readonly shard: ShardId;
   readonly sequence: Sequence;
   readonly copies: readonly Copy[];
+  readonly links: readonly { readonly name: string; ms: number | undefined }[];
 };
 type Near = { readonly listener: Listener; ms: number | undefined };
 
@@ -40,6 +43,7 @@ export class ReachObserver {
     });
     // Questions without a waiting caller need no exact times.
     node.onProgress(() => this.#look(({ isAwaited }) => isAwaited, false));
+    subscriptions.links.onReport(() => this.#look(({ isAwaited }) => isAwaited, false));
     const isWaiting = () => this.#open.size > 0;
     node.onTick(() => this.#look(() => true, false), isWaiting);
     node.onStop(() => this.#look(() => true, true));
@@ -48,7 +52,10 @@ export class ReachObserver {
   /** Answers once all have confirmed, or at the deadline. */
   observe(question: ReachQuestion, deadline: Instant, done: (reach: Reach) => void): void {
     const listeners = question.region === undefined ? this.#listeners(question) : [];
-    const observation = new Observation(this.#node, question, { deadline, done });
+    const observation = new Observation(this.#node, this.#subscriptions.links, question, {
+      deadline,
+      done,
+    });
     observation.hear(listeners, () => {
       if (this.#open.has(observation) && observation.look(false)) this.#open.delete(observation);
     });
@@ -79,6 +86,7 @@ export class ReachObserver {
 class Observation {
   readonly isAwaited: boolean;
   readonly #node: DataNode;
+  readonly #links: LinkProgress;
   readonly #began: Instant;
   readonly #shards: readonly ObservedShard[];
   /** Whether all copies count, also those that are cut off. */
@@ -88,11 +96,13 @@ class Observation {
 
   constructor(
     node: DataNode,
+    links: LinkProgress,
     question: ReachQuestion,
     end: { readonly deadline: Instant; readonly done: (reach: Reach) => void },
   ) {
     this.isAwaited = question.isAwaited;
     this.#node = node;
+    this.#links = links;
     this.#began = node.clock.now();
     this.#end = end;
     const isAllMeant = question.region === undefined || isShutOut(node, question.region);
@@ -123,6 +133,7 @@ class Observation {
           copy.ms = this.#elapsed();
         if (copy.ms === undefined && !this.#isAway(copy.member)) open++;
       }
+      open += this.#openLinks(observed);
     }
     for (const near of this.#near) {
       if (now >= near.listener.lapsesAt) near.ms ??= this.#elapsed();
@@ -131,6 +142,13 @@ class Observation {
     if (open > 0 && !isOver && now < this.#end.deadline) return false;
     this.#end.done(this.#reach());
     return true;
+  }
+
+  #openLinks({ driver, sequence, links }: ObservedShard): number {
+    for (const link of links) {
+      if (this.#links.hasDelivered(link.name, driver, sequence)) link.ms ??= this.#elapsed();
+    }
+    return links.filter(({ ms }) => ms === undefined).length;
   }
 
   /**
@@ -151,11 +169,14 @@ class Observation {
   #reach(): Reach {
     const shards = this.#shards
       .filter(({ driver }) => driver.mayServe())
-      .map(({ shard, copies }) => ({
+      .map(({ shard, copies, links }) => ({
         shard,
-        copies: copies
-          .filter(({ member, ms }) => ms !== undefined || !this.#isAway(member))
-          .map(({ member, ms }) => ({ name: member.node as string, ms })),
+        copies: [
+          ...copies
+            .filter(({ member, ms }) => ms !== undefined || !this.#isAway(member))
+            .map(({ member, ms }) => ({ name: member.node as string, ms })),
+          ...links.map(({ name, ms }) => ({ name: `link ${name}`, ms })),
+        ],
       }));
     const nearCaches = this.#near.map(({ listener, ms }) => ({ name: listener.name, ms }));
     return { shards, nearCaches };
@@ -176,11 +197,23 @@ function mayReadOld({ state }: DataNode, namespace = ""): boolean {
   return isLax || state.settings.home !== "";
 }
 
+/** The links that must confirm, whether or not their workers are running. */
+function awaitedLinks({ state }: DataNode, question: ReachQuestion): string[] {
+  const { link = "none" } = state.namespaces.get(question.namespace ?? "")?.config ?? {};
+  if (link === "none" || question.isLocal) return [];
+  const all = linksOf(state.settings);
+  // ⚑ link-region-awaits-self
+  const own = all.filter((name) => name === selfLink);
+  return question.region === undefined ? all : own;
+}
+
 function observedShardsOf(
   node: DataNode,
-  { positions, region }: ReachQuestion,
+  question: ReachQuestion,
   isEverywhere: boolean,
 ): ObservedShard[] {
+  const { positions, region } = question;
+  const linkNames = awaitedLinks(node, question);
   const { nodes } = node.map();
   // A node that is cut off may still answer from copies that the map no longer lists.
   const shutOut = [...node.state.nodes.values()].filter((one) => {
@@ -199,7 +232,8 @@ function observedShardsOf(
     });
     const members = [...listed, ...unlisted];
     const copies = members.map((member) => ({ member, ms: undefined }));
-    observed.push({ driver, shard, sequence, copies });
+    const links = linkNames.map((name) => ({ name, ms: undefined }));
+    observed.push({ driver, shard, sequence, copies, links });
   }
   return observed;
 }

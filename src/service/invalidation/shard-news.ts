@@ -18,7 +18,12 @@ export type Forget =
   /** Every item with a version above `after` and below the sequence: a failover lost its write. */
   | { readonly kind: "lost"; readonly after: Sequence; readonly sequence: Sequence };
 
-type Named = { readonly namespace: string; readonly sequence: Sequence };
+type Named = {
+  readonly namespace: string;
+  readonly sequence: Sequence;
+  /** Only for links: whether the items become stale instead of being removed. */
+  readonly soft?: boolean;
+};
 
 /** The news of one shard. Immutable, since subscribers at the same position share it. */
 export type ShardNews = {
@@ -67,6 +72,8 @@ export class ShardReader {
   #seenEpoch: Epoch | undefined;
   #seenEnd: number | undefined;
   #seenServing = false;
+  /** How much of the link log was acknowledged. */
+  #seenLinks = 0;
 
   constructor(shard: ShardId) {
     this.#shard = shard;
@@ -79,13 +86,17 @@ export class ShardReader {
   moved(driver: ShardDriver | undefined, isThorough: boolean): boolean {
     const epoch = driver?.replica.epoch();
     const end = driver?.replica.records.end;
-    const isNew = driver !== this.#seen || epoch !== this.#seenEpoch || end !== this.#seenEnd;
+    const newestLink = driver?.store.links.newest ?? 0;
+    const links = newestLink === 0 ? 0 : Math.min(newestLink, driver?.replica.acked() ?? 0);
+    const isSame = driver === this.#seen && epoch === this.#seenEpoch && end === this.#seenEnd;
+    const isNew = !isSame || links !== this.#seenLinks;
     if (!isNew && !isThorough) return false;
     const serving = driver?.mayServe() === true;
     if (!isNew && serving === this.#seenServing) return false;
     this.#seen = driver;
     this.#seenEpoch = epoch;
     this.#seenEnd = end;
+    this.#seenLinks = links;
     this.#seenServing = serving;
     return true;
   }

@@ -8,6 +8,7 @@ import type { Epoch, Sequence, ShardId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import { isReplaced } from "../../model/shard-map.js";
 import type { DataNode } from "../data-node.js";
+import { linkNews } from "../link/link-news.js";
 import type { InvalidationScope } from "./reach-message.js";
 import type { NamespaceFilter, ShardNews, ShardReader } from "./shard-news.js";
 
@@ -33,6 +34,8 @@ export type Subscriber = {
   readonly neverLapses?: boolean;
   /** Whether it acts only on tag and namespace events. */
   readonly ignoresKeys?: boolean;
+  /** The link that it delivers for. It then reads the link log, and confirms by its reports. */
+  readonly link?: string | undefined;
   /** Sends news. False = send no more until {@link Subscription.drained}. */
   tell(telling: Telling): boolean;
 };
@@ -76,7 +79,7 @@ export const lapseMs = limits.nearStalenessMs * 1.05 + 100;
 export class Subscription {
   /** The namespaces that it follows. Subscribers with equal filters share one set. */
   readonly namespaces: NamespaceFilter;
-  readonly #node: Pick<DataNode, "shard" | "clock">;
+  readonly #node: Pick<DataNode, "shard" | "clock" | "state">;
   readonly #subscriber: Subscriber;
   readonly #followers = new Map<ShardId, Follower>();
   /** Shards that may have news. */
@@ -92,7 +95,7 @@ export class Subscription {
   #answeredAt: Instant = longAgo;
 
   constructor(
-    node: Pick<DataNode, "shard" | "clock">,
+    node: Pick<DataNode, "shard" | "clock" | "state">,
     subscriber: Subscriber,
     namespaces: NamespaceFilter,
   ) {
@@ -107,7 +110,8 @@ export class Subscription {
 
   /** Until when a receipt for a namespace waits for it, unless it confirms. */
   awaitedUntil({ namespace = "", isKeysOnly }: InvalidationScope): Instant {
-    const { unawaited, neverLapses, ignoresKeys } = this.#subscriber;
+    const { unawaited, neverLapses, ignoresKeys, link } = this.#subscriber;
+    if (link !== undefined) return longAgo;
     if (unawaited?.has(namespace) || (ignoresKeys && isKeysOnly)) return longAgo;
     // It confirms in order, so a stalled CDN would block namespaces that it does not even follow.
     if (neverLapses && namespace !== "" && this.namespaces?.has(namespace) === false)
@@ -118,7 +122,7 @@ export class Subscription {
 
   /** From this time on, it uses none of its values, unless another probe is answered. */
   get lapsesAt(): Instant {
-    return after(this.#answeredAt, lapseMs);
+    return this.#subscriber.link === undefined ? after(this.#answeredAt, lapseMs) : longAgo;
   }
 
   /** Follows a shard from a position, even if it was already followed. */
@@ -249,6 +253,7 @@ export class Subscription {
     if (driver === undefined || !driver.mayServe()) {
       return follower.driver === undefined ? undefined : this.#end(follower);
     }
+    if (this.#subscriber.link !== undefined) return this.#nextLinked(follower, driver);
     const { replica } = driver;
     if (follower.driver !== driver || follower.epoch !== replica.epoch()) {
       return this.#begin(follower, driver);
@@ -263,6 +268,18 @@ export class Subscription {
       return part.news;
     }
     return undefined;
+  }
+
+  #nextLinked(follower: Follower, driver: ShardDriver): ShardNews | undefined {
+    const epoch = driver.replica.epoch();
+    const isFirst = follower.driver !== driver || follower.epoch !== epoch;
+    const { sequence, events, gap } = linkNews(driver, follower, this.#node.state);
+    follower.driver = driver;
+    follower.epoch = epoch;
+    follower.sequence = sequence;
+    if (!isFirst && !gap && events.length === 0) return undefined;
+    follower.sent = sequence;
+    return newsOf(follower, { events, gap, slots: isFirst ? driver.record?.slots : undefined });
   }
 
   /** Starts to read a shard that is served here, after the subscriber's position if possible. */

@@ -6,6 +6,7 @@ import { CacheError } from "../../model/cache-error.js";
 import type { ShardId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { DataNode } from "../data-node.js";
+import { LinkProgress, type LinkReport } from "../link/link-progress.js";
 import type { InvalidationScope } from "./reach-message.js";
 import { type NamespaceFilter, ShardReader } from "./shard-news.js";
 import { type ReadPosition, type Subscriber, Subscription } from "./subscription.js";
@@ -17,6 +18,8 @@ const silenceMs = 400;
 export type Subscribed = Pick<Subscription, "probe" | "reached" | "drained"> & {
   /** Follows shards from these positions. `request` numbers the follow requests. */
   follow(positions: readonly ReadPosition[], request: number): void;
+  /** Ignored unless the subscriber is a link worker. */
+  report(report: LinkReport): void;
   close(): void;
 };
 
@@ -30,12 +33,14 @@ export type Listener = {
 };
 
 export class Subscriptions {
+  readonly links: LinkProgress;
   readonly #node: DataNode;
   readonly #open = new Set<Subscription>();
   readonly #readers = new Map<ShardId, ShardReader>();
   #departed: Listener[] = [];
 
   constructor(node: DataNode) {
+    this.links = new LinkProgress(node);
     this.#node = node;
     node.onProgress(() => this.#progress(false));
     node.onTick((now) => {
@@ -64,6 +69,9 @@ export class Subscriptions {
       probe: (number) => subscription.probe(number),
       reached: (mark) => subscription.reached(mark),
       drained: () => subscription.drained(),
+      report: (report) => {
+        if (subscriber.link !== undefined) this.links.report(subscriber.link, report);
+      },
       close: () => {
         if (!this.#open.delete(subscription)) return;
         this.#noteDeparted(subscription);

@@ -33,6 +33,7 @@ const defaults: Readonly<Record<(typeof clusterSettingNames)[number], string | n
   auto_balance: "on",
   auto_split: "on",
   return_wait: durationText(defaultSettings.returnWaitMs),
+  links: defaultSettings.links || "none",
   home: defaultSettings.home || "none",
   survive: defaultSettings.survive,
   followers: defaultSettings.followers,

@@ -23,6 +23,7 @@ const labelled: Readonly<Record<string, readonly string[]>> = {
   "lane peer": ["peer_sent_bytes_total", "peer_sent_frames_total"],
   "lane peer reason": ["peer_dropped_messages_total"],
   region: ["copy_reads_total", "copy_staleness_seconds", "region_sent_bytes_total"],
+  link: ["link_delivered_total", "link_gaps_total", "link_lag_seconds"],
   kind: ["cluster_events_total", "replication_events_total"],
   reason: ["logins_refused_total", "replication_dropped_total"],
   result: ["flushes_total"],
@@ -58,19 +59,23 @@ function typeOf(name: string): string {
 
 function programOf(name: string): string {
   if (/^holdfast_(?:origin|import)_/.test(name)) return "origin worker";
+  if (/^holdfast_link_.*_total/.test(name)) return "link worker";
   return name.startsWith("holdfast_purge") ? "purge worker" : "node";
 }
 
-it.each(["node", "origin worker", "purge worker"])("lists the metrics of the %s", (program) => {
-  const rows = Object.keys(metricHelp)
-    .filter((name) => programOf(name) === program)
-    .toSorted()
-    .map((name) => {
-      const labels = labelsOf(name).map(code).join(", ");
-      return [code(name), typeOf(name), labels, metricHelp[name] ?? ""];
-    });
-  expectSection(page, program, table(["Metric", "Type", "Labels", "Meaning"], rows));
-});
+it.each(["node", "origin worker", "purge worker", "link worker"])(
+  "lists the metrics of the %s",
+  (program) => {
+    const rows = Object.keys(metricHelp)
+      .filter((name) => programOf(name) === program)
+      .toSorted()
+      .map((name) => {
+        const labels = labelsOf(name).map(code).join(", ");
+        return [code(name), typeOf(name), labels, metricHelp[name] ?? ""];
+      });
+    expectSection(page, program, table(["Metric", "Type", "Labels", "Meaning"], rows));
+  },
+);
 
 it("lists the deprecated names", () => {
   const rows = Object.entries(deprecated).map((names) => names.map(code));

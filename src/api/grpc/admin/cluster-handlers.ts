@@ -3,7 +3,7 @@
 import type { UntypedServiceImplementation } from "@grpc/grpc-js";
 import type { ControlState } from "../../../control/state/control-state.js";
 import type { cache } from "../../../gen/messages.js";
-import { configuredLease } from "../../../model/settings.js";
+import { configuredLease, linksOf } from "../../../model/settings.js";
 import type { AdminService } from "../../../service/admin/admin-service.js";
 import type { ClusterAdmin, VersionStatus } from "../../../service/admin/cluster-admin.js";
 import { type CallContext, unary } from "../unary.js";
@@ -57,6 +57,7 @@ function settingsMessage(
     autoBalance: settings.autoBalance,
     autoSplit: settings.autoSplit,
     returnWait: settings.returnWaitMs,
+    links: linksOf(settings),
     regions: settings.home === "" ? null : regionSettingsMessage(settings),
   };
 }

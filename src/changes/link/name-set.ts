@@ -1,0 +1,127 @@
+// A bounded, deduplicated set of invalidations that a link has yet to deliver.
+
+import type { Instant } from "../../base/time.js";
+
+/** The invalidations of one request. Without names, the whole namespace is meant. */
+export type Names = {
+  readonly namespace: string;
+  readonly kind: "keys" | "tags" | "whole";
+  readonly soft: boolean;
+  /** Keys have one character for each byte. */
+  readonly names: readonly string[];
+};
+
+/** The oldest invalidation in a set: its number in the lane, and when it arrived. */
+export type Oldest = { readonly ticket: number; readonly at: Instant };
+
+/** Invalidations that are sent, retried and confirmed together. */
+export type Batch = Names & { readonly oldest: Oldest };
+
+type Group = Omit<Names, "names"> & { readonly names: Set<string>; oldest: Oldest; bytes: number };
+
+/** The heap memory of a name besides its characters. */
+const nameOverheadBytes = 64;
+
+export function older(a: Oldest | undefined, b: Oldest | undefined): Oldest | undefined {
+  return a === undefined || (b !== undefined && b.ticket < a.ticket) ? b : a;
+}
+
+export class NameSet {
+  readonly #bytesMax: number;
+  readonly #groups = new Map<string, Group>();
+  #bytes = 0;
+
+  /** @param bytesMax beyond it, the largest group of names is replaced by its whole namespace */
+  constructor(bytesMax: number) {
+    this.#bytesMax = bytesMax;
+  }
+
+  get isEmpty(): boolean {
+    return this.#groups.size === 0;
+  }
+
+  /** The number of keys, tags and whole namespaces. */
+  get size(): number {
+    let size = 0;
+    for (const { names } of this.#groups.values()) size += Math.max(1, names.size);
+    return size;
+  }
+
+  get oldest(): Oldest | undefined {
+    let oldest: Oldest | undefined;
+    for (const group of this.#groups.values()) oldest = older(oldest, group.oldest);
+    return oldest;
+  }
+
+  add(batch: Batch): void {
+    // A pending invalidation of the whole namespace is sent later, so it covers the batch.
+    const whole = this.#groups.get(idOf({ ...batch, kind: "whole" }));
+    const group = whole ?? this.#groupOf(batch);
+    group.oldest = older(group.oldest, batch.oldest) ?? batch.oldest;
+    if (whole !== undefined) return;
+    for (const name of batch.names) {
+      if (group.names.has(name)) continue;
+      group.names.add(name);
+      group.bytes += bytesOf(name);
+      this.#bytes += bytesOf(name);
+    }
+    while (this.#bytes > this.#bytesMax) this.#widenLargest();
+  }
+
+  /** All its contents, which it keeps. */
+  batches(): Batch[] {
+    return [...this.#groups.values()].map(({ namespace, kind, soft, names, oldest }) => {
+      return { namespace, kind, soft, oldest, names: [...names] };
+    });
+  }
+
+  /** Removes one request's worth. Groups take turns, so a failing namespace starves no other. */
+  take(most: { readonly names: number; readonly bytes: number }): Batch | undefined {
+    const [group] = this.#groups.values();
+    if (group === undefined) return undefined;
+    const names: string[] = [];
+    let bytes = 0;
+    for (const name of group.names) {
+      if (names.length >= most.names || bytes >= most.bytes) break;
+      group.names.delete(name);
+      names.push(name);
+      bytes += bytesOf(name);
+    }
+    group.bytes -= bytes;
+    this.#bytes -= bytes;
+    this.#groups.delete(idOf(group));
+    if (group.names.size > 0) this.#groups.set(idOf(group), group);
+    const { namespace, kind, soft, oldest } = group;
+    return { namespace, kind, soft, oldest, names };
+  }
+
+  #groupOf({ namespace, kind, soft, oldest }: Batch): Group {
+    const id = idOf({ namespace, kind, soft });
+    const group = this.#groups.get(id) ?? {
+      namespace,
+      kind,
+      soft,
+      oldest,
+      names: new Set(),
+      bytes: 0,
+    };
+    this.#groups.set(id, group);
+    return group;
+  }
+
+  #widenLargest(): void {
+    const largest = [...this.#groups.values()].reduce((a, b) => (b.bytes > a.bytes ? b : a));
+    this.#groups.delete(idOf(largest));
+    this.#bytes -= largest.bytes;
+    // ⚑ link-overflow-is-whole
+    this.add({ ...largest, kind: "whole", names: [] });
+  }
+}
+
+function idOf({ namespace, kind, soft }: Omit<Names, "names">): string {
+  return `${kind} ${soft} ${namespace}`;
+}
+
+function bytesOf(name: string): number {
+  return name.length + nameOverheadBytes;
+}

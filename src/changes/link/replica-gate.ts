@@ -1,0 +1,87 @@
+// Holds invalidations until the target region's database replicas have replayed the changes behind
+// them. Before that, a loader there could cache the old row again.
+
+import type { LogPosition } from "../log-position.js";
+import { type Batch, NameSet, type Oldest, older } from "./name-set.js";
+
+type Held = { position: LogPosition; readonly names: NameSet };
+
+/** With this many sets waiting for a replica, later ones join the last. */
+const heldMax = 32;
+
+export class ReplicaGate {
+  readonly #bytesMax: number;
+  /** Names without a database position yet. */
+  #open: NameSet;
+  /** The names whose position is being read. */
+  #closed: NameSet | undefined;
+  /** For each replica, in order of position. A stuck replica delays no other. */
+  readonly #held: readonly Held[][];
+
+  constructor(options: { readonly replicas: number; readonly bytesMax: number }) {
+    this.#bytesMax = options.bytesMax;
+    this.#open = new NameSet(options.bytesMax);
+    this.#held = Array.from({ length: options.replicas }, () => []);
+  }
+
+  add(batch: Batch): void {
+    this.#open.add(batch);
+  }
+
+  /** Whether names wait for {@link close}. */
+  get needsPosition(): boolean {
+    return this.#closed === undefined && !this.#open.isEmpty;
+  }
+
+  /** Call it before reading the primary's position. Later names need a later position. */
+  close(): void {
+    this.#closed = this.#open;
+    this.#open = new NameSet(this.#bytesMax);
+  }
+
+  /** The result of the read after {@link close}; undefined = it failed. */
+  positioned(position: LogPosition | undefined): void {
+    // ⚑ link-position-after-batch
+    const batches = this.#closed?.batches() ?? [];
+    this.#closed = undefined;
+    if (position === undefined) {
+      for (const batch of batches) this.#open.add(batch);
+      return;
+    }
+    // ⚑ link-every-replica
+    for (const held of this.#held) this.#hold(held, position, batches);
+  }
+
+  waitsFor(replica: number): boolean {
+    return (this.#held[replica]?.length ?? 0) > 0;
+  }
+
+  /** Removes and returns what a replica at this position has the changes for. */
+  release(replica: number, replayed: LogPosition): Batch[] {
+    const held = this.#held[replica] ?? [];
+    // ⚑ link-waits-for-replay
+    const waiting = held.findIndex(({ position }) => position > replayed);
+    const released = held.splice(0, waiting < 0 ? held.length : waiting);
+    return released.flatMap(({ names }) => names.batches());
+  }
+
+  /** Everything that it holds. A name may be in several sets. */
+  sets(): NameSet[] {
+    const held = this.#held.flat().map(({ names }) => names);
+    return [this.#open, ...(this.#closed ? [this.#closed] : []), ...held];
+  }
+
+  get oldest(): Oldest | undefined {
+    return this.sets().reduce<Oldest | undefined>((all, one) => older(all, one.oldest), undefined);
+  }
+
+  #hold(held: Held[], position: LogPosition, batches: readonly Batch[]): void {
+    let last = held.at(-1);
+    if (last === undefined || held.length < heldMax) {
+      last = { position, names: new NameSet(this.#bytesMax) };
+      held.push(last);
+    }
+    last.position = position;
+    for (const batch of batches) last.names.add(batch);
+  }
+}

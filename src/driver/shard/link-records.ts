@@ -1,0 +1,169 @@
+// Decides which changes of a shard are sent to linked clusters (PROTOCOL §20). Everything that a
+// primary logs passes through here, so no command or protocol needs to know about links.
+
+import type { ControlState } from "../../control/state/control-state.js";
+import {
+  type DataRecord,
+  type LinkedNames,
+  type LinkRecord,
+  recordsIn,
+} from "../../model/data-record.js";
+import type { NamespaceId } from "../../model/ids.js";
+import { homeTagOf } from "../../model/one-slot.js";
+import type { SlotRange } from "../../model/shard-map.js";
+import type { MutationRequest, ShardStore } from "../../model/shard-store.js";
+import { slotCount } from "../../model/slot.js";
+
+type LinkedNamespace = {
+  readonly id: NamespaceId;
+  readonly name: string;
+  readonly sendsWrites: boolean;
+  /** The length of the hidden hash tag of `one_slot`, which differs between clusters. */
+  readonly prefixLength: number;
+};
+type Linked = ReadonlyMap<NamespaceId, LinkedNamespace>;
+
+/** The request behind some records. */
+export type Cause = {
+  readonly request: MutationRequest;
+  /** Keys that an atomic operation deleted and then wrote again. */
+  readonly recreated?: readonly Uint8Array[] | undefined;
+};
+
+/** The memory for the link logs of all shards, and the least for one. */
+const retainedBytesTotal = 32 * 1024 * 1024;
+const retainedBytesMin = 256 * 1024;
+/** A record ends after this many bytes of keys. */
+const keyBytesMax = 32 * 1024;
+
+const linkedCache = new WeakMap<ControlState["namespaces"], Linked>();
+
+/** The namespaces whose `link` is not `none`. */
+export function linkedIn(namespaces: ControlState["namespaces"]): Linked {
+  const cached = linkedCache.get(namespaces);
+  if (cached !== undefined) return cached;
+  const linked = new Map<NamespaceId, LinkedNamespace>();
+  for (const { id, name, config } of namespaces.values()) {
+    if (config.link === "none") continue;
+    const prefixLength = config.oneSlot ? homeTagOf(id).length : 0;
+    linked.set(id, { id, name, sendsWrites: config.link === "writes", prefixLength });
+  }
+  linkedCache.set(namespaces, linked);
+  return linked;
+}
+
+export class LinkRecords {
+  readonly #store: Pick<ShardStore, "configOf" | "resolve">;
+  #linked: Linked = new Map();
+  #retainedBytes = retainedBytesMin;
+
+  constructor(store: Pick<ShardStore, "configOf" | "resolve">) {
+    this.#store = store;
+  }
+
+  /** Call it as primary whenever the namespaces or the shard's slots may have changed. */
+  follow({ namespaces }: ControlState, { lo, hi }: SlotRange): void {
+    this.#linked = linkedIn(namespaces);
+    const share = Math.floor((retainedBytesTotal / slotCount) * (hi - lo + 1));
+    this.#retainedBytes = Math.max(retainedBytesMin, share);
+  }
+
+  sendsWrites(namespace: NamespaceId): boolean {
+    return this.#linked.size > 0 && this.#linked.get(namespace)?.sendsWrites === true;
+  }
+
+  /**
+   * The records, preceded by their link records: a replica that has a change then also has the
+   * invalidation for it.
+   */
+  with(records: readonly DataRecord[], cause?: Cause): readonly DataRecord[] {
+    if (this.#linked.size === 0) return records;
+    const names = cause === undefined ? this.#namesIn(records) : this.#namesOf(cause, records);
+    return names.length === 0 ? records : [...this.#recordsOf(names), ...records];
+  }
+
+  /** Invalidates these namespaces in linked clusters, whose invalidations may have been lost. */
+  ofDistrusted(namespaces: readonly NamespaceId[]): readonly LinkRecord[] {
+    return this.#recordsOf(namespaces.flatMap((id) => this.#names(id, {})));
+  }
+
+  #namesOf({ request, recreated = [] }: Cause, records: readonly DataRecord[]): LinkedNames[] {
+    const id = this.#store.resolve(request.namespace)?.id;
+    if (id === undefined || !this.#linked.has(id)) return [];
+    // ⚑ link-no-echo
+    if ("local" in request && request.local === true) return [];
+    if (request.kind === "fill" && request.isWrite) return this.#names(id, { keys: [request.key] });
+    const isFill =
+      request.kind === "fill" || (request.kind === "set" && request.loadStamp !== undefined);
+    // ⚑ link-fills-stay
+    if (isFill) return [];
+    const deleted = recreated.length === 0 ? [] : this.#names(id, { keys: recreated });
+    return [...deleted, ...this.#namesIn(records)];
+  }
+
+  #namesIn(records: readonly DataRecord[]): LinkedNames[] {
+    return records.flatMap(recordsIn).flatMap((record) => this.#namesOfRecord(record));
+  }
+
+  #namesOfRecord(record: DataRecord): LinkedNames[] {
+    switch (record.kind) {
+      case "set":
+        // ⚑ link-sends-writes
+        if (!this.sendsWrites(record.namespace)) return [];
+        return this.#names(record.namespace, { keys: [record.key] });
+      case "delete":
+        return this.#names(record.namespace, { keys: [record.key] });
+      case "soften-key":
+        return this.#names(record.namespace, { keys: [record.key], soft: true });
+      case "invalidate-tag":
+        return this.#names(record.namespace, { tags: [record.tag] });
+      case "soften":
+        return this.#names(record.namespace, { tags: record.tag ? [record.tag] : [], soft: true });
+      case "invalidate-namespace":
+        return this.#names(record.namespace, {});
+      case "config": {
+        const present = this.#store.configOf(record.namespace);
+        const isFlush = present !== undefined && record.generation > present.generation;
+        return isFlush ? this.#names(record.namespace, {}) : [];
+      }
+      default:
+        return [];
+    }
+  }
+
+  #names(id: NamespaceId, { keys = [], tags = [], soft = false }: Partial<LinkedNames>) {
+    const linked = this.#linked.get(id);
+    if (linked === undefined) return [];
+    const shown = keys.map((key) => key.subarray(linked.prefixLength));
+    return [{ name: linked.name, soft, keys: shown, tags }];
+  }
+
+  /** Combines neighbours of the same kind, so that a large command needs few records. */
+  #recordsOf(all: readonly LinkedNames[]): LinkRecord[] {
+    const records: (LinkRecord & { keys: Uint8Array[]; tags: string[] })[] = [];
+    let bytes = 0;
+    for (const { name, soft, keys, tags } of all) {
+      const begin = () => {
+        bytes = 0;
+        const retainedBytes = this.#retainedBytes;
+        const record = { kind: "link" as const, name, soft, keys: [], tags: [], retainedBytes };
+        records.push(record);
+        return record;
+      };
+      const last = records.at(-1);
+      const isAlike = last?.name === name && last.soft === soft && !isWhole(last);
+      let open = isAlike && !isWhole({ keys, tags }) ? last : begin();
+      open.tags.push(...tags);
+      for (const key of keys) {
+        if (bytes >= keyBytesMax) open = begin();
+        open.keys.push(key);
+        bytes += key.length;
+      }
+    }
+    return records;
+  }
+}
+
+function isWhole({ keys, tags }: Pick<LinkedNames, "keys" | "tags">): boolean {
+  return keys.length + tags.length === 0;
+}

@@ -1,0 +1,243 @@
+// `holdfast link`: forwards a cluster's invalidations to the clusters of other regions. Each target
+// has its own subscriptions and lane, so an unreachable region delays no other.
+
+import * as z from "zod";
+import { CacheError } from "../model/cache-error.js";
+import { selfLink } from "../model/settings.js";
+import { type CacheClient, connect } from "../sdk/cache-client.js";
+import { feedSourceOf, runFeed } from "../sdk/near/client-feed.js";
+import { positionsSchema, StateFile } from "../sdk/worker-state.js";
+import { type DatabasePositions, positionsFor } from "./database-positions.js";
+import { Link, type LinkPorts, type LinkState, type SavedLink } from "./link.js";
+import { type LinkWorkerOptions, linkSettings, type TargetSettings } from "./link-options.js";
+import { TargetCluster } from "./target-cluster.js";
+
+export type LinkReports = {
+  readonly onInfo: (message: string, fields: Readonly<Record<string, string>>) => void;
+  readonly onWarning: (message: string, fields: Readonly<Record<string, string>>) => void;
+};
+
+export type LinkStatus = LinkState & {
+  readonly name: string;
+  /** Keys, tags and namespaces that the target has confirmed. */
+  readonly delivered: number;
+  /** How often a shard's invalidations were missed. */
+  readonly gaps: number;
+};
+
+type WorkerState = {
+  readonly clusterId: string;
+  readonly links: Readonly<Record<string, SavedLink>>;
+};
+
+type Running = {
+  readonly link: Link;
+  readonly counts: { delivered: number; gaps: number };
+  readonly stop: () => void;
+  isStalled: boolean;
+};
+
+const saveMs = 500;
+
+const namesSchema = z.object({
+  namespace: z.string(),
+  kind: z.enum(["keys", "tags", "whole"]),
+  soft: z.boolean(),
+  names: z.array(z.string()),
+});
+
+const stateSchema: z.ZodType<WorkerState> = z.object({
+  clusterId: z.string(),
+  links: z.record(
+    z.string(),
+    z.object({
+      delivered: positionsSchema,
+      backlog: z.object({ read: positionsSchema, names: z.array(namesSchema) }).optional(),
+    }),
+  ),
+});
+
+export class LinkWorker implements AsyncDisposable {
+  readonly #cache: CacheClient;
+  readonly #reports: LinkReports;
+  readonly #stateFile: StateFile<WorkerState>;
+  readonly #running: Running[] = [];
+  readonly #connections: (TargetCluster | DatabasePositions)[] = [];
+  #timer: NodeJS.Timeout | undefined;
+  #saveError: string | undefined;
+
+  private constructor(cache: CacheClient, state: string, reports: LinkReports) {
+    this.#cache = cache;
+    this.#reports = reports;
+    this.#stateFile = new StateFile(state, stateSchema);
+  }
+
+  /**
+   * Connects to the source cluster and starts all links. The targets need not be reachable.
+   * @throws {CacheError} INVALID_ARGUMENT when an option is malformed or the state is unwritable
+   * @throws {CacheError} NO_PRIMARY when no node of the source can be reached
+   */
+  static async start(options: LinkWorkerOptions, reports: LinkReports): Promise<LinkWorker> {
+    const { client, targets, database, state } = linkSettings(options);
+    const worker = new LinkWorker(await connect(client), state, reports);
+    try {
+      const saved = await worker.#restore();
+      await register(worker.#cache, targets, reports);
+      for (const target of targets) await worker.#add(target, database, saved.get(target.name));
+    } catch (error) {
+      await worker.#disconnect();
+      throw error;
+    }
+    worker.#timer = setInterval(() => void worker.#tick(), saveMs);
+    return worker;
+  }
+
+  status(): readonly LinkStatus[] {
+    return this.#running.map(({ link, counts }) => ({ name: link.name, ...link.state, ...counts }));
+  }
+
+  /** Saves the unconfirmed invalidations for the next process. */
+  async close(): Promise<void> {
+    clearInterval(this.#timer);
+    for (const { stop } of this.#running) stop();
+    await this.#save(true);
+    await this.#disconnect();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  /** Also proves that the file is writable, since each restart would otherwise cause a gap. */
+  async #restore(): Promise<ReadonlyMap<string, SavedLink>> {
+    const { clusterId } = this.#cache.map;
+    const saved = this.#stateFile.read();
+    const state = saved?.clusterId === clusterId ? saved : { clusterId, links: {} };
+    await this.#stateFile
+      .write(() => state)
+      .catch((cause: Error) => {
+        const text = `cannot write the state file: ${cause.message}`;
+        throw new CacheError("INVALID_ARGUMENT", text, { cause });
+      });
+    return new Map(Object.entries(state.links));
+  }
+
+  async #add(
+    settings: TargetSettings,
+    database: string | undefined,
+    saved: SavedLink | undefined,
+  ): Promise<void> {
+    const { name } = settings;
+    const target = new TargetCluster(settings, this.#cache);
+    this.#connections.push(target);
+    const positions = await positionsFor(settings, database);
+    this.#connections.push(positions);
+    // Spares the first invalidation the handshakes. It reports a failure itself.
+    target.connect().catch(() => undefined);
+    const counts = { delivered: 0, gaps: 0 };
+    const options = { name, saved, replicas: positions.replicas, isSelf: name === selfLink };
+    const link = new Link(options, {
+      ...this.#sourcePorts(name, counts),
+      invalidate: (names, done) => {
+        target.invalidate(names).then(
+          () => {
+            counts.delivered += Math.max(1, names.names.length);
+            done(undefined);
+          },
+          (error: unknown) => done(asError(error)),
+        );
+      },
+      position: (done) => void positions.position().catch(asError).then(done),
+      replayed: (replica, done) => void positions.replayed(replica).catch(asError).then(done),
+      setTimer: (ms, work) => {
+        const timer = setTimeout(work, ms);
+        return () => clearTimeout(timer);
+      },
+    });
+    this.#running.push({ link, counts, stop: runFeed(this.#cache, link), isStalled: false });
+  }
+
+  #sourcePorts(link: string, counts: Running["counts"]): Pick<LinkPorts, "source" | "onGap"> {
+    const { onInfo, onWarning } = this.#reports;
+    let hasReportedStart = false;
+    return {
+      source: feedSourceOf(this.#cache, (node, error) => {
+        onWarning("cannot subscribe to invalidations", { link, node, reason: String(error) });
+      }),
+      onGap: (shard, isFirstStart) => {
+        const effect = "invalidating all linked namespaces in the target";
+        if (!isFirstStart) {
+          counts.gaps++;
+          onWarning(`invalidations were missed; ${effect}`, { link, shard: `${shard}` });
+        } else if (!hasReportedStart) onInfo(`no saved position; ${effect}`, { link });
+        hasReportedStart ||= isFirstStart;
+      },
+    };
+  }
+
+  async #tick(): Promise<void> {
+    for (const running of this.#running) {
+      const { name: link, state } = running.link;
+      const { error: reason } = state;
+      if ((reason !== undefined) === running.isStalled) continue;
+      running.isStalled = reason !== undefined;
+      if (reason === undefined) this.#reports.onInfo("link resumed", { link });
+      else this.#reports.onWarning("link stalled", { link, reason });
+    }
+    await this.#save(false);
+  }
+
+  async #save(withBacklog: boolean): Promise<void> {
+    try {
+      await this.#stateFile.write(() => {
+        const links = this.#running.map(
+          ({ link }) => [link.name, link.saved(withBacklog)] as const,
+        );
+        return { clusterId: this.#cache.map.clusterId, links: Object.fromEntries(links) };
+      });
+      this.#saveError = undefined;
+    } catch (error) {
+      const reason = String(error);
+      if (reason !== this.#saveError)
+        this.#reports.onWarning("cannot write the state file", { reason });
+      this.#saveError = reason;
+    }
+  }
+
+  async #disconnect(): Promise<void> {
+    for (const { stop } of this.#running) stop();
+    await Promise.allSettled(this.#connections.map((one) => one.close()));
+    await this.#cache.close();
+  }
+}
+
+/** Adds the links to the cluster's settings, so that receipts wait for them without a worker. */
+async function register(
+  { admin }: CacheClient,
+  targets: readonly TargetSettings[],
+  { onWarning }: LinkReports,
+): Promise<void> {
+  const { links = [] } = await admin.cluster();
+  const names = targets.map(({ name }) => name);
+  const others = links.filter((name) => !names.includes(name));
+  if (others.length > 0) {
+    const fields = {
+      links: others.join(","),
+      fix: `cachectl cluster set links=${names.join(",")}`,
+    };
+    onWarning("the cluster waits for links that this worker does not serve", fields);
+  }
+  if (names.every((name) => links.includes(name))) return;
+  const all = [...others, ...names].join(",");
+  try {
+    await admin.setCluster({ links: all });
+  } catch (cause) {
+    if (!(cause instanceof CacheError) || cause.code !== "PERMISSION_DENIED") throw cause;
+    const text = `the cluster does not list these links; run: cachectl cluster set links=${all}`;
+    throw new CacheError(cause.code, text, { cause });
+  }
+}
+
+function asError(error: unknown): Error {
+  return error instanceof Error ? error : new Error(String(error));
+}

@@ -1,0 +1,236 @@
+// One link: follows the source's link logs, drives a lane, and tracks the positions up to which the
+// target has confirmed (PROTOCOL §20). All I/O goes through ports, so the simulator runs it too.
+
+import { byteText } from "../base/bytes.js";
+import { type Instant, instant, never } from "../base/time.js";
+import { Lane, type LaneOptions, type LaneTask } from "../changes/link/lane.js";
+import type { Names } from "../changes/link/name-set.js";
+import type { LogPosition } from "../changes/log-position.js";
+import type { ShardId } from "../model/ids.js";
+import type { SlotRange } from "../model/shard-map.js";
+import {
+  type FeedSource,
+  InvalidationFeed,
+  type SavedPositions,
+  ShardPositions,
+} from "../sdk/near/invalidation-feed.js";
+import type { NearShard } from "../sdk/near/near-shard.js";
+import type { NearNews } from "../sdk/near/near-table.js";
+
+/** Each operation calls `done` once, later, and has its own deadline. */
+export type LinkPorts = {
+  readonly source: FeedSource;
+  /** Invalidates in the target with `local`, and waits at least for its in-sync replicas. */
+  readonly invalidate: (names: Names, done: (error: Error | undefined) => void) => void;
+  /** Reads the primary database's position. */
+  readonly position: (done: (position: LogPosition | Error) => void) => void;
+  readonly replayed: (replica: number, done: (position: LogPosition | Error) => void) => void;
+  /** Returns a function that cancels the timer. */
+  readonly setTimer: (ms: number, work: () => void) => () => void;
+  /** Reports that a shard's invalidations were missed. */
+  readonly onGap: (shard: ShardId, isFirstStart: boolean) => void;
+};
+
+/** What a link needs to resume in the same source cluster. */
+export type SavedLink = {
+  readonly delivered: SavedPositions;
+  /** After a graceful stop: how far it had read, and what was unconfirmed. */
+  readonly backlog?:
+    | { readonly read: SavedPositions; readonly names: readonly Names[] }
+    | undefined;
+};
+
+export type LinkOptions = LaneOptions & {
+  readonly name: string;
+  readonly saved: SavedLink | undefined;
+};
+
+export type LinkState = {
+  readonly following: InvalidationFeed["following"];
+  readonly lagMs: number;
+  readonly pending: number;
+  /** Why the latest request to the target or a database failed. */
+  readonly error: string | undefined;
+};
+
+type Position = Pick<NearNews, "epoch" | "sequence"> & { readonly slots: SlotRange };
+
+/** Positions that count as delivered once the lane has confirmed `ticket` invalidations. */
+type Checkpoint = { ticket: number; readonly positions: Map<ShardId, Position> };
+
+/** With this many checkpoints waiting, later ones join the last. */
+const checkpointsMax = 1024;
+
+export class Link {
+  readonly name: string;
+  readonly #ports: LinkPorts;
+  readonly #lane: Lane;
+  readonly #feed: InvalidationFeed;
+  readonly #delivered: ShardPositions;
+  readonly #checkpoints: Checkpoint[] = [];
+  /** By the kind of task, or the number of its replica. */
+  readonly #errors = new Map<string, string>();
+  #lastSaved: SavedLink;
+  #timer: { readonly at: Instant; readonly cancel: () => void } | undefined;
+  #isClosed = false;
+
+  constructor(options: LinkOptions, ports: LinkPorts) {
+    const { name, saved = { delivered: {} } } = options;
+    const { source } = ports;
+    this.name = name;
+    this.#ports = ports;
+    this.#lane = new Lane(options);
+    this.#lastSaved = saved;
+    this.#delivered = new ShardPositions(source.map, saved.delivered);
+    this.#feed = new InvalidationFeed({
+      source,
+      greeting: { clientId: `link ${name}`, link: name },
+      positions: saved.backlog?.read ?? saved.delivered,
+      apply: (shard, news) => this.#apply(shard, news),
+      replaced: () => {
+        this.#checkpoints.length = 0;
+        this.#delivered.forgetAll();
+      },
+    });
+    // ⚑ link-resumes-backlog
+    for (const names of saved.backlog?.names ?? []) this.#lane.add(names, this.#now());
+    this.#wake(this.#lane.wakeAt);
+  }
+
+  get state(): LinkState {
+    const [error] = this.#errors.values();
+    const lagMs = Math.ceil(this.#lane.lagMs(this.#now()));
+    return { following: this.#feed.following, lagMs, pending: this.#lane.size, error };
+  }
+
+  /** Call it at the start and after every change of the source's map. */
+  settle(): void {
+    this.#delivered.dropMerged();
+    this.#feed.settle();
+  }
+
+  /** Call it every `nearTickMs`. */
+  tick(): void {
+    this.#feed.tick();
+    this.#report(this.#delivered.all());
+  }
+
+  /** @param withBacklog lets a successor resume although the source has trimmed its link logs */
+  saved(withBacklog: boolean): SavedLink {
+    const read = this.#feed.positions;
+    if (read.isAheadOfMap) return this.#lastSaved;
+    // ⚑ link-saves-delivered
+    const delivered = this.#delivered.saved();
+    const backlog = withBacklog
+      ? { read: read.saved(), names: this.#lane.unconfirmed() }
+      : undefined;
+    this.#lastSaved = { delivered, backlog };
+    return this.#lastSaved;
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#timer?.cancel();
+    this.#feed.close();
+  }
+
+  #now(): Instant {
+    return instant(this.#ports.source.now());
+  }
+
+  #apply(shard: NearShard, news: NearNews): void {
+    const now = this.#now();
+    if (news.gap) this.#ports.onGap(shard.id, shard.epoch === 0);
+    for (const event of news.events) {
+      const names = namesOf(event);
+      if (names !== undefined) this.#lane.add(names, now);
+    }
+    const slots = news.slots ?? shard.slots;
+    if (slots === undefined) return;
+    const ticket = this.#lane.received;
+    let last = this.#checkpoints.at(-1);
+    if (last === undefined || (last.ticket < ticket && this.#checkpoints.length < checkpointsMax)) {
+      last = { ticket, positions: new Map() };
+      this.#checkpoints.push(last);
+    }
+    last.ticket = ticket;
+    last.positions.set(shard.id, { epoch: news.epoch, sequence: news.sequence, slots });
+    // Every shard reports a tag separately. Those that arrive together share a request.
+    this.#wake(now);
+  }
+
+  #wake(at: Instant): void {
+    if (this.#isClosed || at >= (this.#timer?.at ?? never)) return;
+    this.#timer?.cancel();
+    const cancel = this.#ports.setTimer(Math.max(0, at - this.#now()), () => {
+      this.#timer = undefined;
+      this.#work();
+    });
+    this.#timer = { at, cancel };
+  }
+
+  #work(): void {
+    if (this.#isClosed) return;
+    for (const task of this.#lane.ready(this.#now())) this.#start(task);
+    this.#confirm();
+    this.#wake(this.#lane.wakeAt);
+  }
+
+  #start(task: LaneTask): void {
+    const lane = this.#lane;
+    /** Notes whether the task failed, gives its result to the lane, and continues. */
+    const finish = <Result>(take: (result: Result | undefined, now: Instant) => void) => {
+      const subject = task.kind === "replayed" ? `${task.replica}` : task.kind;
+      return (result: Result | Error): void => {
+        if (result instanceof Error) this.#errors.set(subject, result.message);
+        else this.#errors.delete(subject);
+        take(result instanceof Error ? undefined : result, this.#now());
+        this.#work();
+      };
+    };
+    if (task.kind === "send") {
+      const done = finish<true>((isConfirmed, now) => lane.sent(task.batch, !!isConfirmed, now));
+      this.#ports.invalidate(task.batch, (error) => done(error ?? true));
+    } else if (task.kind === "position") {
+      this.#ports.position(finish<LogPosition>((at, now) => lane.positioned(at, now)));
+    } else {
+      const { replica } = task;
+      const done = finish<LogPosition>((at, now) => lane.replayed(replica, at, now));
+      this.#ports.replayed(replica, done);
+    }
+  }
+
+  #confirm(): void {
+    const { confirmed } = this.#lane;
+    const advanced = new Set<NearShard>();
+    while ((this.#checkpoints[0]?.ticket ?? Number.POSITIVE_INFINITY) <= confirmed) {
+      for (const [id, position] of this.#checkpoints.shift()?.positions ?? []) {
+        const shard = this.#delivered.shard(id, position.slots);
+        this.#delivered.advance(shard, position);
+        advanced.add(shard);
+      }
+    }
+    if (advanced.size > 0) this.#report([...advanced]);
+  }
+
+  /** Tells each primary about those of the shards that it serves. */
+  #report(shards: readonly NearShard[]): void {
+    const [error = ""] = this.#errors.values();
+    const lagMs = Math.ceil(this.#lane.lagMs(this.#now()));
+    const pending = this.#lane.size;
+    this.#feed.send((follows) => {
+      const delivered = shards
+        .filter(({ id }) => follows(id))
+        .map(({ id, epoch, sequence }) => ({ shard: id, epoch, sequence }));
+      return delivered.length === 0 ? undefined : { report: { delivered, lagMs, pending, error } };
+    });
+  }
+}
+
+function namesOf(event: NearNews["events"][number]): Names | undefined {
+  if (event.kind === "lost") return undefined;
+  const { namespace, soft = false } = event;
+  if (event.kind === "key") return { namespace, soft, kind: "keys", names: [byteText(event.key)] };
+  if (event.kind === "tag") return { namespace, soft, kind: "tags", names: [event.tag] };
+  return { namespace, soft, kind: "whole", names: [] };
+}

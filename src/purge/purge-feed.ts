@@ -1,0 +1,55 @@
+// Turns the cluster's invalidation events into tags to purge. It subscribes as a near cache does,
+// but acknowledges an invalidation only after the targets have purged it.
+
+import {
+  type FeedSource,
+  InvalidationFeed,
+  type SavedPositions,
+} from "../sdk/near/invalidation-feed.js";
+import type { NearShard } from "../sdk/near/near-shard.js";
+import type { NearNews } from "../sdk/near/near-table.js";
+import { queriesName } from "../sdk/query-board.js";
+
+export type PurgeFeedParts = {
+  readonly source: FeedSource;
+  /** The name that operators see. */
+  readonly name: string;
+  /** Empty = all. */
+  readonly namespaces: readonly string[];
+  /** Where an earlier process stopped. */
+  readonly positions: SavedPositions;
+  readonly purgeTags: (tags: readonly string[]) => void;
+  readonly purgeAll: (reason: string) => void;
+  /** Resolves when every purge requested so far is complete. */
+  readonly flushed: () => Promise<unknown>;
+};
+
+export function purgeFeed(parts: PurgeFeedParts): InvalidationFeed {
+  const { source, name: clientId, namespaces, positions, purgeAll, purgeTags, flushed } = parts;
+  // Every database change invalidates cached queries. No page has their tags, and a slow target
+  // must not delay them.
+  const ignored = namespaces.includes(queriesName) ? [] : [queriesName];
+  const apply = (shard: NearShard, news: NearNews): void => {
+    if (news.gap && shard.epoch !== 0) purgeAll(`invalidations of shard ${shard.id} were missed`);
+    const tags: string[] = [];
+    for (const event of news.events) {
+      if (event.kind === "lost") {
+        // An outage makes every value suspect. The few writes that a failover loses do not.
+        if (event.after === 0) purgeAll("the database may have changed while the cluster was down");
+      } else if (!ignored.includes(event.namespace)) {
+        if (event.kind === "tag") tags.push(event.tag);
+        if (event.kind === "namespace") purgeAll(`namespace ${event.namespace} was invalidated`);
+      }
+    }
+    if (tags.length > 0) purgeTags(tags);
+  };
+  const terms = { unawaited: ignored, neverLapses: true, ignoresKeys: true };
+  return new InvalidationFeed({
+    source,
+    greeting: { clientId, namespaces: [...namespaces], ...terms },
+    positions,
+    apply,
+    flushed,
+    replaced: () => purgeAll("the cluster was replaced"),
+  });
+}

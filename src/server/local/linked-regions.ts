@@ -1,0 +1,184 @@
+// `holdfast dev --linked`: one local cluster and one link worker for each region. Each is an
+// ordinary process with an ordinary file, so that users can kill it or copy its configuration.
+
+import { type ChildProcess, spawn } from "node:child_process";
+import { once } from "node:events";
+import { closeSync, openSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { createInterface } from "node:readline";
+import { setTimeout as delay } from "node:timers/promises";
+import pc from "picocolors";
+import { stringify } from "yaml";
+import { adminServiceDefinition, invalidationServiceDefinition } from "../../gen/services.js";
+import { CacheError } from "../../model/cache-error.js";
+import { linkNamePattern } from "../../model/cluster-settings.js";
+import { defaultNamespaceName } from "../../model/namespace-config.js";
+import { selfLink } from "../../model/settings.js";
+import { onEndSignal } from "../../platform/end-signals.js";
+import { usualMemory } from "../../platform/usual-memory.js";
+import { type Flags, UsageError } from "../config/flags.js";
+import { askNode, clientOf, Unanswered } from "../node/ask-node.js";
+import { type ClusterWish, planCluster } from "./cluster-plan.js";
+import { credentialsFolder, isSecured } from "./credential-paths.js";
+import { administrator } from "./local-credentials.js";
+import { mainModule } from "./node-process.js";
+import { watchParent } from "./parent-watch.js";
+
+type Region = {
+  readonly name: string;
+  readonly wish: ClusterWish;
+  readonly addresses: readonly string[];
+};
+
+/** The distance between the regions' ports. A cluster's Redis ports begin 50 above its first. */
+const portsEach = 10;
+const regionsMax = 5;
+const setupMsMax = 60_000;
+
+/** Starts everything, and stops it on a signal. @throws {UsageError} */
+export async function runLinkedRegions(flags: Flags, base: ClusterWish): Promise<void> {
+  const regions = regionsOf(flags, base);
+  const children: ChildProcess[] = [];
+  const stop = (): void => {
+    const running = children.filter(({ exitCode, signalCode }) => exitCode === null && !signalCode);
+    for (const child of running) child.kill("SIGTERM");
+    void Promise.all(running.map((child) => once(child, "exit"))).then(() => process.exit(0));
+  };
+  onEndSignal(stop);
+  watchParent(stop);
+  process.on("exit", () => {
+    for (const child of children) child.kill("SIGTERM");
+  });
+  await Promise.all(regions.map((region) => startCluster(region, children)));
+  await Promise.all(regions.map((region) => link(region, regions, children)));
+  process.stdout.write(banner(regions));
+}
+
+function regionsOf(flags: Flags, base: ClusterWish): Region[] {
+  const text = flags.get("linked") ?? "";
+  const names = [...new Set(text.split(",").map((name) => name.trim()))];
+  const isNamed = names.every((name) => linkNamePattern.test(name) && name !== selfLink);
+  if (!isNamed || names.length < 2 || names.length > regionsMax) {
+    throw new UsageError(
+      `--linked is "${text}"; expected 2 to ${regionsMax} names such as eu,us,ap`,
+    );
+  }
+  if (flags.has("regions")) throw new UsageError("use either --linked or --regions");
+  const nodes = flags.has("nodes") ? base.nodes : 1;
+  if (nodes > portsEach) throw new UsageError(`with --linked, --nodes is at most ${portsEach}`);
+  const memory = base.memory ?? usualMemory(nodes * names.length);
+  return names.map((name, at) => {
+    const data = join(base.data, name);
+    const own = { data, basePort: base.basePort + at * portsEach };
+    const wish = { ...base, ...own, nodes, memory, secure: base.secure || isSecured(data) };
+    return { name, wish, addresses: planCluster(wish).map(({ address }) => address) };
+  });
+}
+
+/** Resolves once the cluster is up. Of its output, only what follows the banner is shown. */
+function startCluster({ name, wish }: Region, children: ChildProcess[]): Promise<void> {
+  const { data, basePort, nodes, memory, shards, leaseMs, secure } = wish;
+  const given = { data, regions: `${name}:${nodes}`, memory, shards };
+  const words = Object.entries({ ...given, "base-port": basePort, "lease-ms": leaseMs })
+    .filter(([, value]) => value !== undefined)
+    .map(([flag, value]) => `--${flag}=${value}`);
+  const child = start(["dev", ...words, ...(secure ? ["--secure"] : [])], "pipe", children);
+  child.stderr?.pipe(process.stderr);
+  return new Promise((resolve, reject) => {
+    let isInBanner = false;
+    if (child.stdout === null) return;
+    createInterface(child.stdout).on("line", (line) => {
+      isInBanner ||= line.includes("Holdfast is up");
+      if (!isInBanner) process.stdout.write(`${name}: ${line}\n`);
+      else if (line.includes("Ctrl-C stops")) {
+        isInBanner = false;
+        resolve();
+      }
+    });
+    child.once("exit", () => reject(new UsageError(`the cluster of ${name} did not start`)));
+  });
+}
+
+function start(words: readonly string[], output: "pipe" | number, children: ChildProcess[]) {
+  // Otherwise a Ctrl-C would reach the children twice, and a second one discards the cache.
+  const child = spawn(process.execPath, [...process.execArgv, mainModule(), ...words], {
+    stdio: ["ignore", output, output, "ipc"],
+    detached: true,
+  });
+  children.push(child);
+  return child;
+}
+
+/** Links the default namespace of a new cluster, starts the worker, and waits until it delivers. */
+async function link(region: Region, all: readonly Region[], children: ChildProcess[]) {
+  const { data, secure } = region.wish;
+  const client = clientOf(
+    region.addresses[0] ?? "",
+    secure ? await administrator(data) : undefined,
+  );
+  const { getCluster, setNamespace } = adminServiceDefinition;
+  const [file, log] = [join(data, "link.yaml"), join(data, "link.log")];
+  await retried(`configure ${region.name}`, async () => {
+    const cluster = await askNode(client, getCluster, {}, 1000);
+    if (cluster instanceof Unanswered) return cluster.why;
+    if (cluster.links.length > 0) return undefined;
+    const request = { name: defaultNamespaceName, config: { link: "deletes", ttl_max: "1h" } };
+    const changed = await askNode(client, setNamespace, request, 5000);
+    return changed instanceof Unanswered ? changed.why : undefined;
+  });
+  const targets = all.filter((one) => one !== region).map((one) => [one.name, accessTo(one)]);
+  const config = { state: join(data, "link.json"), targets: Object.fromEntries(targets) };
+  writeFileSync(file, stringify({ ...accessTo(region), ...config }), { mode: 0o600 });
+  const output = openSync(log, "a");
+  start(["link", "--config", file], output, children).once("exit", (code) => {
+    if (code === 0) return;
+    process.stdout.write(`The link of ${region.name} has ended; see ${log}. Start it again with\n`);
+    process.stdout.write(`  npx holdfast link --config ${file}\n`);
+  });
+  closeSync(output);
+  await retried(`link ${region.name}`, async () => {
+    const status = await askNode(client, invalidationServiceDefinition.listLinks, {}, 2000);
+    const links = status instanceof Unanswered ? [] : status.links;
+    const ready = links.filter(({ connected, pending }) => connected && pending === 0);
+    return ready.length >= targets.length ? undefined : `see ${log}`;
+  });
+  client.close();
+}
+
+function accessTo({ addresses, wish: { data, secure } }: Region): object {
+  const cache = addresses.join(",");
+  if (!secure) return { cache, tls: false };
+  const folder = credentialsFolder(data);
+  const token = readFileSync(join(folder, "admin.token"), "utf8").trim();
+  return { cache, tls: { ca: join(folder, "ca.pem") }, token };
+}
+
+/** @param attempt returns why it failed. A new cluster needs a moment to raise its version */
+async function retried(what: string, attempt: () => Promise<string | undefined>): Promise<void> {
+  const deadline = performance.now() + setupMsMax;
+  for (let reason = await attempt(); reason !== undefined; reason = await attempt()) {
+    if (performance.now() > deadline) throw new CacheError("CONFLICT", `cannot ${what}: ${reason}`);
+    await delay(100);
+  }
+}
+
+function banner(regions: readonly Region[]): string {
+  const [first, second] = regions.map(({ addresses, wish: { data, secure } }) => {
+    const folder = credentialsFolder(data);
+    const login = `HOLDFAST_CA="${folder}/ca.pem" HOLDFAST_TOKEN="$(cat "${folder}/admin.token")" `;
+    return `${secure ? login : ""}npx cachectl --endpoints ${addresses[0]}`;
+  });
+  return [
+    `${pc.green("Holdfast is up:")} ${regions.length} linked clusters`,
+    ...regions.map(({ name, addresses }) => `  ${pc.bold(name)}  ${addresses.join(",")}`),
+    "",
+    "Values stay in their region. Deletes in the namespace default reach all regions. Try",
+    `  ${second} set greeting hello`,
+    `  ${first} invalidate --key greeting --wait all`,
+    `  ${second} get greeting`,
+    `  ${first} link status`,
+    "",
+    pc.dim("Ctrl-C stops everything; starting again keeps it."),
+    "",
+  ].join("\n");
+}
