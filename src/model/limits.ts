@@ -57,7 +57,9 @@ export const limits = {
   stepPagesMax: 16_384,
   /** Bytes of keys and values that one step may write: its record must fit into one message. */
   stepBytesMax: 9 * mib,
-  /** The same including tags. The rest of a message is for the lengths and other fields. */
+  /** The same from cluster version 4, which replicates a record in parts: 64 MiB, with overhead. */
+  longStepBytesMax: 80 * mib,
+  /** `stepBytesMax` including tags. The rest of a message is for the lengths and other fields. */
   taggedStepBytesMax: 11 * mib,
   /** Bytes of a step's result that are remembered for a repetition. */
   stepResultBytesMax: 4 * kib,

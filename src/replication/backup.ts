@@ -16,6 +16,7 @@ import {
   type Chunk,
   lastOf,
   type MessageHead,
+  type RecordPart,
   type Relay,
   type ReplicationMessage,
   type StreamRecord,
@@ -23,6 +24,7 @@ import {
 } from "./message.js";
 import type { Outbox } from "./outbox.js";
 import type { FullReason, ReplicaStatus } from "./ready.js";
+import { IncomingRecord } from "./record-parts.js";
 import { Rewind, type RewindStep } from "./rewind.js";
 import type { ResolvedSettings } from "./settings.js";
 import type { ShardCopy } from "./shard-copy.js";
@@ -67,6 +69,7 @@ export class Backup {
   /** When the unanswered resume was sent, or will be after a rest; undefined = none. */
   #resumedAt: Instant | undefined;
   #assembly: TablesAssembly | undefined;
+  #incoming: IncomingRecord | undefined;
   /** Why the copy cannot continue from its position. */
   #needsFull: FullReason | undefined;
   #itemsWalked = 0;
@@ -135,6 +138,9 @@ export class Backup {
     switch (message.kind) {
       case "append":
         this.#receiveAppend(message, now);
+        return;
+      case "record-part":
+        this.#receivePart(message, now);
         return;
       case "chunk":
       case "changes":
@@ -248,6 +254,27 @@ export class Backup {
     // A copy that must rewind but does not know it yet has records that nobody acked.
     // ⚑ acked-of-this-lineage
     if (previous === this.#copy.last) this.#copy.learnAcked(message.acked);
+  }
+
+  #receivePart(part: RecordPart, now: Instant): void {
+    if (this.#needsFull !== undefined || this.#assembly?.begun) return;
+    const { sequence, previous, time } = part;
+    const last = this.#rewind.staging?.last ?? this.#copy.last;
+    if (sequence <= last) return;
+    if (this.#incoming?.sequence !== sequence) this.#incoming = new IncomingRecord(part);
+    const incoming = this.#incoming;
+    if (previous !== last || !incoming.add(part)) {
+      this.#gap(now);
+      return;
+    }
+    this.#resumedAt = undefined;
+    const head = this.#head();
+    this.#send({ kind: "part-ack", ...head, sequence, received: incoming.received });
+    const whole = incoming.whole();
+    if (whole === undefined) return;
+    this.#incoming = undefined;
+    const rest = { previous, records: [whole], walked: 0, acked: noSequence, time };
+    this.#receiveAppend({ kind: "append", ...head, ...rest }, now);
   }
 
   /** Sends records to another copy of this region, so that they need not cross the ocean again. */
@@ -466,6 +493,7 @@ export class Backup {
   /** From now on, messages of earlier rounds do not count. */
   #beginRound(): void {
     this.#rounds.round++;
+    this.#incoming = undefined;
     this.#assembly = undefined;
     this.#rewind.pause();
     this.#ackDue = false;

@@ -21,6 +21,7 @@ import { lastCommon } from "./lineage.js";
 import type { MessageHead, Resume, StreamRecords } from "./message.js";
 import type { Outbox } from "./outbox.js";
 import { CopyProgress } from "./progress.js";
+import { OutgoingRecord } from "./record-parts.js";
 import type { RecordRun } from "./replication-log.js";
 import type { ResolvedSettings } from "./settings.js";
 import type { ShardCopy } from "./shard-copy.js";
@@ -210,6 +211,9 @@ export class Feeder {
       this.#replaceRelay(progress, now);
       const { member, sentAt } = progress;
       if (now - sentAt < heartbeatMs) continue;
+      if (progress.fed && progress.outgoing !== undefined && !progress.awaitsRelay) {
+        this.#sendPart(progress, progress.outgoing.take(0), now);
+      }
       if (this.#isLevel(progress) && progress.ackedSent === this.#acked()) {
         if (this.#contacts.mayRest(member, sentAt, now, heartbeatMs)) continue;
         // What its process has owed to others, it has owed to this shard, too.
@@ -245,6 +249,10 @@ export class Feeder {
     // What is sent directly would overtake what is on its way through another copy.
     if (relay === undefined && progress.awaitsRelay) return;
     while (progress.next < log.end) {
+      if (this.#hasLargeRecord(progress)) {
+        if (this.#sendParts(progress, now)) this.#sendRecords(progress, now);
+        return;
+      }
       const previous = progress.sent;
       const records = this.#takeRecords(progress);
       if (records !== undefined && relay !== undefined)
@@ -257,6 +265,38 @@ export class Feeder {
         return;
       }
     }
+  }
+
+  #hasLargeRecord(progress: CopyProgress): boolean {
+    const { log } = this.#copy;
+    if (progress.outgoing !== undefined) return true;
+    if (log.lengthAt(progress.next) <= this.#settings().wholeRecordBytesMax) return false;
+    const entry = log.at(progress.next);
+    progress.outgoing = entry && new OutgoingRecord(entry);
+    return entry !== undefined;
+  }
+
+  /** Sends as many parts as the window allows. Returns whether the last one has left. */
+  #sendParts(progress: CopyProgress, now: Instant): boolean {
+    const { outgoing } = progress;
+    if (outgoing === undefined || progress.awaitsRelay) return false;
+    const { inFlightBytesMax, chunkBytes } = this.#settings();
+    // What follows must not overtake the parts through a relay.
+    progress.directUntil = after(now, directMs);
+    while (!outgoing.isSent && outgoing.inFlightBytes < inFlightBytesMax) {
+      this.#sendPart(progress, outgoing.take(chunkBytes), now);
+    }
+    if (!outgoing.isSent) return false;
+    progress.outgoing = undefined;
+    progress.noteSent({ last: outgoing.sequence, bytes: outgoing.inFlightBytes, length: 1 });
+    return true;
+  }
+
+  #sendPart(progress: CopyProgress, part: ReturnType<OutgoingRecord["take"]>, now: Instant): void {
+    progress.noteAsked(now);
+    const position = { previous: progress.sent, time: this.#copy.clock.now(now) };
+    const head = { kind: "record-part", ...this.#head(progress) } as const;
+    this.#outbox.send(progress.member, { ...head, ...position, ...part });
   }
 
   /**

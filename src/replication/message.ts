@@ -204,6 +204,19 @@ export const rareMessage = union(
       acked: streamSequence,
       time,
     }),
+    /** Primary → copy: a part of the record after `previous`. Only in cluster version 4. */
+    "record-part": struct({
+      ...head,
+      previous: streamSequence,
+      sequence: streamSequence,
+      /** Where `bytes` begin in the encoded record of `total` bytes. */
+      offset: counter(),
+      total: within(0, 2 * limits.longStepBytesMax),
+      bytes,
+      time,
+    }),
+    /** Copy → primary: it has so many bytes of that record. Only for flow control. */
+    "part-ack": struct({ ...head, sequence: streamSequence, received: counter() }),
   },
   2,
 );
@@ -219,5 +232,7 @@ export type Kept = Of<"kept">;
 export type Changes = Of<"changes">;
 export type Lost = Of<"lost">;
 export type Relay = Of<"relay">;
+export type RecordPart = Of<"record-part">;
+export type PartAck = Of<"part-ack">;
 
 export type ReplicationMessage = Append | Ack | RareMessage;

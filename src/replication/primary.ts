@@ -24,7 +24,7 @@ import { InSyncSet } from "./in-sync.js";
 import { assertNotReleased, assertSameProcess } from "./invariants.js";
 import { lastCommon } from "./lineage.js";
 import { isStillMissing } from "./lost-changes.js";
-import type { Ack, Kept, Lost, Resume, RewindFetch } from "./message.js";
+import type { Ack, Kept, Lost, PartAck, Resume, RewindFetch } from "./message.js";
 import type { Outbox } from "./outbox.js";
 import type { CopyProgress } from "./progress.js";
 import type { CopyStatus, Release } from "./ready.js";
@@ -309,6 +309,18 @@ export class Primary {
     }
     progress.noteHeard(now, true);
     progress.kept.add(message, now);
+  }
+
+  receivePartAck(from: Member, { round, sequence, received }: PartAck, now: Instant): void {
+    const progress = this.#feeder.progressOf(from);
+    if (progress?.round !== round) return;
+    const { outgoing } = progress;
+    // The last acknowledgements arrive when all parts have been sent.
+    const isProgress =
+      outgoing?.sequence === sequence
+        ? outgoing.noteReceived(received)
+        : sequence > progress.received;
+    progress.noteHeard(now, isProgress);
   }
 
   /** Answers a rewinding copy. */

@@ -10,6 +10,7 @@ import { walkEnd } from "../model/shard-store.js";
 import type { KeptItems } from "./kept-items.js";
 import type { Ack } from "./message.js";
 import type { CopyStatus } from "./ready.js";
+import type { OutgoingRecord } from "./record-parts.js";
 import type { RecordRun } from "./replication-log.js";
 
 /** The progress of one copy. */
@@ -62,6 +63,8 @@ export class CopyProgress {
   itemsWalked = 0;
   bytesWalked = 0;
   inFlightBytes = 0;
+  /** The record at `next`, while it is sent in parts. */
+  outgoing: OutgoingRecord | undefined;
   /** Ends of the chunks that were sent but not acked. */
   #chunks: number[] = [];
   /** The last sequence and the bytes of every message in flight, in turn. */
@@ -125,11 +128,12 @@ export class CopyProgress {
     this.sent = sequence;
     this.received = sequence;
     this.relayed = noSequence;
+    this.outgoing = undefined;
     this.#inFlight.clear();
     this.inFlightBytes = 0;
   }
 
-  noteSent({ last, bytes, length }: RecordRun): void {
+  noteSent({ last, bytes, length }: Pick<RecordRun, "last" | "bytes" | "length">): void {
     this.#inFlight.push(last);
     this.#inFlight.push(bytes);
     this.inFlightBytes += bytes;

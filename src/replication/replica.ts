@@ -437,6 +437,10 @@ export class Replica {
         if (this.#primary === undefined) break;
         this.#primary.receiveLost(from, message, now);
         return;
+      case "part-ack":
+        if (this.#primary === undefined) break;
+        this.#primary.receivePartAck(from, message, now);
+        return;
       case "rewind-fetch":
         if (this.#primary === undefined) break;
         this.#primary.receiveFetch(from, message, now);

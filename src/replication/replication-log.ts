@@ -247,6 +247,11 @@ export class ReplicationLog {
     return run;
   }
 
+  /** The bytes of the record at an absolute index; 0 as for {@link at}. */
+  lengthAt(index: number): number {
+    return index < this.#start || index >= this.#end ? 0 : this.#lengthAt(index);
+  }
+
   /** The absolute index of what follows `sequence`; undefined if the window lacks it. */
   indexAfter(sequence: Sequence): number | undefined {
     if (sequence === this.#floor) return this.#start;

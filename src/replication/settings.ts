@@ -19,6 +19,8 @@ export type ReplicationSettings = {
   readonly inFlightBytesMax?: number;
   /** Bytes of one chunk of a walk, a rewind or the tables. Default limits.catchUpChunkBytes. */
   readonly chunkBytes?: number;
+  /** A larger record is sent in chunks. By default, none below cluster version 4 is larger. */
+  readonly wholeRecordBytesMax?: number;
 };
 
 export type ResolvedSettings = Required<ReplicationSettings>;
@@ -31,6 +33,7 @@ export function resolveSettings(settings: ReplicationSettings): ResolvedSettings
     rewindBytesMax: limits.rewindBytesMax,
     inFlightBytesMax: limits.replicationInFlightBytesMax,
     chunkBytes: limits.catchUpChunkBytes,
+    wholeRecordBytesMax: limits.messageBytesMax - 1024 * 1024,
     ...settings,
   };
 }
