@@ -80,7 +80,7 @@ export const regionMutants: readonly Mutant[] = [
     name: "past-is-read",
     rule: "§13 reads that name no mode follow their namespace's, and show nobody its own past",
     at: "no-connection-reads-its-past",
-    change: valued("noSequence"),
+    change: valued("0"),
     scenarios: ["regions-read-mode-at-every-door"],
     seedsMax: 5,
   },
