@@ -3,6 +3,7 @@
 
 import { DecodeError, Reader, Writer } from "../base/binary.js";
 import { bytesIn, viewOf } from "../base/byte-ranges.js";
+import { giveLargeBuffer, largeBufferBytes, takeLargeBuffer } from "../base/large-buffers.js";
 import {
   epoch,
   type Incarnation,
@@ -62,6 +63,8 @@ export class FrameEncoder {
   #room: Uint8Array = new Uint8Array(roomBytes.first);
   readonly #writer = new Writer(this.#room);
   #messages = 0;
+  /** The memory of a frame with a large value. */
+  #large: ArrayBuffer | undefined;
 
   /** Bytes of the messages so far. */
   get length(): number {
@@ -70,7 +73,23 @@ export class FrameEncoder {
 
   add(message: ReplicationMessage): void {
     if (this.#messages++ === 0) this.#begin();
+    if (message.kind === "append" && message.records instanceof RecordRun) {
+      const bytes = message.records.end - message.records.start;
+      if (bytes > largeBufferBytes) this.#enlarge(bytes);
+    }
     encodeMessage(this.#writer, message);
+  }
+
+  /** The bytes of the last frame are no longer needed. */
+  release(): void {
+    if (this.#large !== undefined) giveLargeBuffer(this.#large);
+    this.#large = undefined;
+  }
+
+  #enlarge(bytes: number): void {
+    const written = this.#writer.finish();
+    this.#large = takeLargeBuffer(written.length + bytes + roomBytes.first);
+    this.#writer.open(new Uint8Array(this.#large), 0).raw(written);
   }
 
   /** Ends the frame. Its bytes are valid until the next one begins. */

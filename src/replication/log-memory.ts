@@ -1,6 +1,7 @@
 // One memory limit for all replication logs of a process, so that a busy shard, or one with an
 // unreachable replica, can use what the others do not need.
 
+import { giveLargeBuffer, largeBufferBytes, takeLargeBuffer } from "../base/large-buffers.js";
 import { limits } from "../model/limits.js";
 
 /** The limit while copies lack records, as a fraction of the node's memory for items. */
@@ -54,6 +55,7 @@ export class LogMemory {
 
   /** At least so many bytes for records, with any contents. */
   piece(bytes: number): DataView {
+    if (bytes > largeBufferBytes) return new DataView(takeLargeBuffer(bytes));
     if (bytes > pieceMax) return this.#largePiece(bytes);
     const free = bytes === pieceMax ? this.#free.pop() : undefined;
     return free ?? new DataView(new ArrayBuffer(bytes));
@@ -63,7 +65,8 @@ export class LogMemory {
   giveBack(piece: DataView): void {
     const bytes = piece.byteLength;
     if (bytes === pieceMax && this.#free.length < sparePiecesMax) this.#free.push(piece);
-    if (bytes <= pieceMax) return;
+    giveLargeBuffer(piece.buffer);
+    if (bytes <= pieceMax || bytes > largeBufferBytes) return;
     this.#freeLarge.push(piece);
     this.#freeLargeBytes += bytes;
     while (this.#freeLargeBytes > this.#spareMax * largePart) {

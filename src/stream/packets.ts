@@ -1,6 +1,7 @@
 // The wire format of a frame stream on a raw socket. Each side sends a preface, then packets: one
 // type byte, a four-byte big-endian length, and the payload. Hot path: bench:sdk.
 
+import { giveLargeBuffer, largeBufferBytes, takeLargeBuffer } from "../base/large-buffers.js";
 import { FrameError, FrameReader } from "../wire/frame-reader.js";
 import { FrameWriter } from "../wire/frame-writer.js";
 import type { Ending } from "./frame-stream.js";
@@ -91,6 +92,7 @@ export class PacketReader {
     this.#handOn(room, 0);
     const isReused = room.length >= reusedBytes.least && room.length <= reusedBytes.most;
     if (isReused && (this.#spareRooms?.length ?? 0) < spareRoomsMax) this.#spareRooms?.push(room);
+    if (this.#spareRooms !== undefined) giveLargeBuffer(room.buffer);
     return true;
   }
 
@@ -98,8 +100,11 @@ export class PacketReader {
     const before = this.#room;
     const spare = this.#neededBytes >= reusedBytes.least ? this.#spareRooms?.pop() : undefined;
     const fits = spare !== undefined && spare.length >= bytes;
-    this.#room = fits ? spare : Buffer.allocUnsafe(this.#roomFor(bytes));
+    const size = this.#roomFor(bytes);
+    if (size > largeBufferBytes) this.#room = Buffer.from(takeLargeBuffer(size));
+    else this.#room = fits ? spare : Buffer.allocUnsafe(size);
     before.copy(this.#room, 0, 0, this.#keptBytes);
+    giveLargeBuffer(before.buffer);
   }
 
   /** Memory that is used again should fit the next packet, too, which may be a little longer. */

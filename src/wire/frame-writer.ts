@@ -1,6 +1,7 @@
 // Appends protobuf fields to a buffer without allocating an object for each. Hot path: bench:sdk.
 
 import { copyRange, viewOf } from "../base/byte-ranges.js";
+import { giveLargeBuffer, largeBufferBytes, takeLargeBuffer } from "../base/large-buffers.js";
 
 const two28 = 2 ** 28;
 /** The longest varint in bytes, for 53 bits. */
@@ -97,6 +98,7 @@ export class FrameWriter {
   reset(): void {
     this.#length = 0;
     if (this.#bytes.length <= keptBytesMax) return;
+    giveLargeBuffer(this.#bytes.buffer);
     this.#bytes = Buffer.allocUnsafeSlow(firstBytes);
     this.#view = viewOf(this.#bytes);
   }
@@ -219,7 +221,8 @@ export class FrameWriter {
     const before = this.#bytes;
     const doubled = Math.max(needed, before.length * 2);
     const size = needed <= keptBytesMax ? Math.min(doubled, keptBytesMax) : doubled;
-    this.#bytes = Buffer.allocUnsafeSlow(size);
+    this.#bytes =
+      size > largeBufferBytes ? Buffer.from(takeLargeBuffer(size)) : Buffer.allocUnsafeSlow(size);
     this.#view = viewOf(this.#bytes);
     this.#bytes.set(before.subarray(0, this.#length));
   }

@@ -132,5 +132,6 @@ export class PairFrames {
       answer: owed.take(),
     });
     this.#transport.send(other.node, "bulk", { kind: "replication", payload });
+    frame.release();
   }
 }

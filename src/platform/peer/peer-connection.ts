@@ -2,6 +2,7 @@
 // acknowledgements, fragments and address announcements itself.
 
 import { status } from "@grpc/grpc-js";
+import { giveLargeBuffer, largeBufferBytes, takeLargeBuffer } from "../../base/large-buffers.js";
 import type { cache } from "../../gen/messages.js";
 import type { NodeId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
@@ -190,16 +191,22 @@ export class PeerConnection implements FrameListener {
       this.#refuse("inconsistent frame fragments");
       return;
     }
-    const whole = this.#whole ?? Buffer.allocUnsafeSlow(wholeBytes);
+    const whole = this.#whole ?? bufferOf(wholeBytes);
     whole.set(part, this.#wholeBytes);
     const isComplete = filled === wholeBytes;
     this.#whole = isComplete ? undefined : whole;
     this.#wholeBytes = isComplete ? 0 : filled;
     const frame = isComplete ? this.#decode(whole) : undefined;
     if (frame !== undefined) this.#handOn(frame);
+    if (isComplete) giveLargeBuffer(whole.buffer);
   }
 
   #refuse(details: string): void {
     this.end({ code: status.INVALID_ARGUMENT, details });
   }
+}
+
+function bufferOf(bytes: number): Buffer {
+  if (bytes <= largeBufferBytes) return Buffer.allocUnsafeSlow(bytes);
+  return Buffer.from(takeLargeBuffer(bytes), 0, bytes);
 }

@@ -1,0 +1,35 @@
+// Reuses the buffers that carry large values. They usually outlive a young collection, so without
+// reuse a process holds hundreds of megabytes of them until its next full collection.
+
+/** Smaller buffers are not worth it. */
+export const largeBufferBytes = 1024 * 1024;
+/** Room for the headers around a value whose size is a power of two. */
+const headerBytes = 128 * 1024;
+const sparesMax = 16;
+
+/** Weak, so that an idle process keeps nothing. */
+const spares: WeakRef<ArrayBuffer>[] = [];
+
+/** A buffer of at least so many bytes, with any contents. */
+export function takeLargeBuffer(least: number): ArrayBuffer {
+  const bytes = Math.max(largeBufferBytes, sizeClassOf(least - headerBytes)) + headerBytes;
+  for (let at = spares.length - 1; at >= 0; at--) {
+    const spare = spares[at]?.deref();
+    if (spare !== undefined && spare.byteLength !== bytes) continue;
+    spares.splice(at, 1);
+    if (spare !== undefined) return spare;
+  }
+  return new ArrayBuffer(bytes);
+}
+
+/** Takes back a buffer that nothing refers to any more. Small ones are left to the collector. */
+export function giveLargeBuffer(buffer: ArrayBufferLike): void {
+  if (buffer.byteLength <= largeBufferBytes || !(buffer instanceof ArrayBuffer)) return;
+  if (spares.push(new WeakRef(buffer)) > sparesMax) spares.shift();
+}
+
+/** There are four classes for each power of two. */
+function sizeClassOf(bytes: number): number {
+  const step = 2 ** (29 - Math.clz32(Math.max(8, bytes)));
+  return Math.ceil(bytes / step) * step;
+}
