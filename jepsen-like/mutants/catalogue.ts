@@ -7,6 +7,7 @@ import { failoverMutants } from "./catalogue-failover.js";
 import { hotKeyMutants } from "./catalogue-hot-keys.js";
 import { leaseMutants } from "./catalogue-lease.js";
 import { leaseChangeMutants } from "./catalogue-lease-changes.js";
+import { linkMutants } from "./catalogue-links.js";
 import { loadMutants } from "./catalogue-loads.js";
 import { memoryMutants } from "./catalogue-memory.js";
 import { mergeMutants } from "./catalogue-merges.js";
@@ -46,6 +47,7 @@ export const catalogue: readonly Mutant[] = [
   ...hotKeyMutants,
   ...loadMutants,
   ...originMutants,
+  ...linkMutants,
   ...writeBehindMutants,
   ...controlPlaneMutants,
   ...upgradeMutants,

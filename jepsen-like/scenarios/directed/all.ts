@@ -15,6 +15,7 @@ import { hotKeyScenarios } from "./hot-keys.js";
 import { leaseChangeScenarios } from "./lease-changes.js";
 import { leaseScenarios } from "./lease-scenarios.js";
 import { limitScenarios } from "./limits.js";
+import { linkScenarios } from "./links.js";
 import { loadScenarios } from "./load-leases.js";
 import { longStepScenarios } from "./long-steps.js";
 import { memoryScenarios } from "./memory.js";
@@ -84,6 +85,7 @@ export const directedScenarios: readonly Directed[] = [
   ...awaitedReturnScenarios,
   ...regionScenarios,
   ...homeMoveScenarios,
+  ...linkScenarios,
   ...whatFailsScenarios,
   ...stepScenarios,
   ...longStepScenarios,

@@ -30,9 +30,10 @@ export type Cause = {
   readonly recreated?: readonly Uint8Array[] | undefined;
 };
 
-/** The memory for the link logs of all shards, and the least for one. */
+/** The memory for the link logs of all shards, and the least and most for one. */
 const retainedBytesTotal = 32 * 1024 * 1024;
 const retainedBytesMin = 256 * 1024;
+const retainedBytesMax = 4 * 1024 * 1024;
 /** A record ends after this many bytes of keys. */
 const keyBytesMax = 32 * 1024;
 
@@ -65,7 +66,7 @@ export class LinkRecords {
   follow({ namespaces }: ControlState, { lo, hi }: SlotRange): void {
     this.#linked = linkedIn(namespaces);
     const share = Math.floor((retainedBytesTotal / slotCount) * (hi - lo + 1));
-    this.#retainedBytes = Math.max(retainedBytesMin, share);
+    this.#retainedBytes = Math.min(retainedBytesMax, Math.max(retainedBytesMin, share));
   }
 
   sendsWrites(namespace: NamespaceId): boolean {

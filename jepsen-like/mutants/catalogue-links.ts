@@ -1,0 +1,150 @@
+// Mutants of links between clusters (PROTOCOL §20).
+
+import {
+  alwaysFalse,
+  alwaysTrue,
+  type Change,
+  dropped,
+  precededBy,
+  replaced,
+  valued,
+} from "./change.js";
+import type { Mutant } from "./mutant.js";
+
+type Row = readonly [at: string, change: Change, scenario: string, rule: string];
+
+const rows: Readonly<Record<string, Row>> = {
+  "link-echoes": ["link-no-echo", dropped, "link-delivers", "what a link applied is not sent on"],
+  "link-sends-fills": ["link-fills-stay", dropped, "link-delivers", "fills are not sent"],
+  "link-omits-writes": ["link-sends-writes", alwaysTrue, "link-delivers", "`writes` sends sets"],
+  "link-omits-absent-keys": [
+    "link-sends-absent",
+    precededBy("if (!evaluation.existed) request = { ...request, local: true };"),
+    "link-delivers",
+    "a delete is sent even if the source lacks the key",
+  ],
+  "link-merges-in-flight": [
+    "link-sends-again",
+    precededBy("if ([...this.#inFlight].some((one) => one.names[0] === names.names[0])) return;"),
+    "link-in-flight",
+    "a name that arrives during its own delivery is sent again",
+  ],
+  "link-drops-failed": ["link-retries", dropped, "link-partition", "a failed request is repeated"],
+  "link-confirms-early": [
+    "link-confirms-after-receipt",
+    dropped,
+    "link-partition",
+    "a link confirms only after the target's receipt",
+  ],
+  "link-saves-read-position": [
+    "link-saves-delivered",
+    valued("read.saved()"),
+    "link-partition",
+    "the saved position covers only confirmed invalidations",
+  ],
+  "link-forgets-backlog": [
+    "link-resumes-backlog",
+    dropped,
+    "link-partition",
+    "a restarted worker delivers its predecessor's backlog",
+  ],
+  "link-overflow-dropped": [
+    "link-overflow-is-whole",
+    dropped,
+    "link-partition",
+    "a full set becomes the whole namespace",
+  ],
+  "link-ignores-replay": [
+    "link-waits-for-replay",
+    valued("-1"),
+    "link-lagging-replica",
+    "a link invalidates after the target's database replicas have the change",
+  ],
+  "link-first-replica-only": [
+    "link-every-replica",
+    valued("this.#held.slice(0, 1)"),
+    "link-lagging-replica",
+    "a link waits for every database replica",
+  ],
+  "link-whole-skips-replicas": [
+    "link-replicas-gate",
+    replaced("this.#gate", 'if (names.kind !== "whole") this.#gate'),
+    "link-lagging-replica",
+    "invalidations of whole namespaces wait for replicas too",
+  ],
+  "link-region-ignores-self": [
+    "link-region-awaits-self",
+    valued("[]"),
+    "link-lagging-replica",
+    "`wait: region` includes the region's own database replicas",
+  ],
+  "link-position-too-early": [
+    "link-position-after-batch",
+    precededBy(
+      "for (const one of this.#open.batches()) this.#closed?.add(one); " +
+        "this.#open = new NameSet(this.#bytesMax);",
+    ),
+    "link-position",
+    "the database's position is read after the batch is closed",
+  ],
+  "link-absent-confirms": [
+    "link-absent-is-missing",
+    replaced("return false", "return true"),
+    "link-resharding",
+    "a link without a worker does not confirm",
+  ],
+  "link-log-lost-in-split": [
+    "halves-know-link-log",
+    dropped,
+    "link-resharding",
+    "both halves of a split inherit the link log",
+  ],
+  "link-log-lost-in-move": [
+    "tables-link-log",
+    dropped,
+    "link-resharding",
+    "a new replica receives the link log",
+  ],
+  "link-allows-merges": [
+    "link-refuses-merges",
+    alwaysFalse,
+    "link-resharding",
+    "a linked cluster does not merge shards",
+  ],
+  "link-reads-unacknowledged": [
+    "link-reads-acknowledged",
+    valued("replica.last()"),
+    "link-failover",
+    "a link reads only acknowledged records",
+  ],
+  "link-ignores-cold-start": [
+    "link-lost-history-is-gap",
+    alwaysTrue,
+    "link-cold-start",
+    "a source that restarted empty is a gap",
+  ],
+  "link-gap-sends-nothing": [
+    "link-gap-is-whole",
+    valued("[]"),
+    "link-cold-start",
+    "a gap invalidates all linked namespaces",
+  ],
+  "link-trusts-no-position": [
+    "link-first-start-is-gap",
+    dropped,
+    "link-no-state",
+    "a start without a position is a gap",
+  ],
+  "link-log-without-floor": [
+    "link-log-has-a-floor",
+    dropped,
+    "link-log-overflow",
+    "invalidations that left the link log are a gap",
+  ],
+};
+
+export const linkMutants: readonly Mutant[] = Object.entries(rows).map(
+  ([name, [at, change, scenario, rule]]) => {
+    return { name, rule: `§20 ${rule}`, at, change, scenarios: [scenario], seedsMax: 4 };
+  },
+);

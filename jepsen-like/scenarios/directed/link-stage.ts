@@ -1,0 +1,266 @@
+// Linked clusters for a script, with an application that loads from a database and invalidates
+// after each commit. Every hit is checked against the receipts so far (I49).
+
+import { fromUtf8, utf8 } from "../../../src/base/bytes.js";
+import type { DataRequest, GetReply } from "../../../src/model/data-request.js";
+import { missingForLiveness } from "../../invariants/liveness.js";
+import { type LinkedRegion, LinkedWorld } from "../../world/sim/link/linked-world.js";
+import { SimLinkWorker } from "../../world/sim/link/sim-link-worker.js";
+import type { Attempt } from "../../world/sim/sim-listener.js";
+import { Stage } from "./stage.js";
+
+export type RegionPlan = { readonly nodes?: number; readonly replicas?: number };
+
+export type Region = LinkedRegion & { readonly stage: Stage };
+
+/** How the application announces a change. Deletes and sets have no `wait`. */
+export type Announcement = {
+  readonly by: "delete" | "set" | "key" | "tag" | "namespace";
+  readonly wait?: "IN_SYNC" | "REGION" | "ALL";
+  readonly soft?: boolean;
+};
+
+const namespace = "linked";
+/** The value of an application's set, which is correct until the next change. */
+const written = "written";
+const requestMs = 1500;
+const settleMsMax = 40_000;
+
+export class LinkStage {
+  readonly world: LinkedWorld;
+  readonly regions: readonly Region[];
+  readonly #stage: Stage;
+  readonly #workers = new Map<LinkedRegion, SimLinkWorker>();
+  readonly #keys = new Set<string>();
+  /** By region and key, the oldest row that a hit may return. */
+  readonly #promised = new Map<string, number>();
+  /** Changes whose announcement is not yet acknowledged. */
+  #unannounced = 0;
+  #loads = 0;
+
+  /** @param plans the first region is the stage's cluster, and has the primary database */
+  constructor(
+    stage: Stage,
+    plans: readonly RegionPlan[],
+    { link = "deletes", bytesMax }: { link?: string; bytesMax?: number | undefined } = {},
+  ) {
+    this.#stage = stage;
+    const { scheduler, random, knobs } = stage.cluster;
+    this.regions = plans.map(({ nodes = 1, replicas = 0 }, at) => {
+      const settings = { ...knobs.settings, copies: Math.min(nodes, knobs.settings.copies) };
+      const own = { ...knobs, nodes, voters: nodes, shards: Math.min(nodes, 2), settings };
+      const its = at === 0 ? stage : new Stage({ seed: random.u32(), knobs: own, scheduler });
+      its.cluster.bootAll();
+      const servers = Array.from({ length: replicas }, () => ({ replayed: 0, isStalled: false }));
+      const { cluster } = its;
+      return { name: `r${at}`, stage: its, cluster, replicas: servers, isPartitioned: false };
+    });
+    this.world = new LinkedWorld([this.region(0), ...this.regions.slice(1)]);
+    this.#eventually("version 4 everywhere", (one) => {
+      return one.stage.isWhole() && one.cluster.control.newest.clusterVersion >= 4;
+    });
+    for (const region of this.regions) {
+      const worker = new SimLinkWorker(this.world, region, bytesMax);
+      this.#workers.set(region, worker);
+      region.stage.changeSettings({ links: [...worker.targets.keys()].join(",") });
+      const config = { link, ttl_max: "1h", max_bytes: "1mb", write_concern: "insync" };
+      const isCreated = region.stage.admin(region.stage.leader(), namespace, (admin, ...rest) => {
+        admin.createNamespace({ name: namespace, config }, ...rest);
+      });
+      stage.assume(isCreated, "the namespace can be created");
+    }
+    for (const worker of this.#workers.values()) worker.start();
+    this.#settle();
+  }
+
+  region(number: number): Region {
+    const region = this.regions[number];
+    if (region === undefined) throw new Error(`there is no region ${number}`);
+    return region;
+  }
+
+  worker(region: LinkedRegion): SimLinkWorker {
+    const worker = this.#workers.get(region);
+    if (worker === undefined) throw new Error(`${region.name} has no worker`);
+    return worker;
+  }
+
+  /** Commits a change, and announces it until the region's cluster has acknowledged that. */
+  change(at: Region, key: string, how: Announcement, done?: (isComplete: boolean) => void): void {
+    const row = this.world.database.commit(key);
+    this.#keys.add(key);
+    this.#unannounced++;
+    const attempt = (terms: Announcement, report: typeof done): void => {
+      this.#announce(at, key, terms, (isComplete) => {
+        if (isComplete) this.#promise(at, { key, row }, terms);
+        report?.(isComplete);
+        if (isComplete) this.#unannounced--;
+        // An application need not repeat a wait that timed out. Only the link delivers it then.
+        else this.world.scheduler.after(50, () => attempt({ ...how, wait: "IN_SYNC" }, undefined));
+      });
+    };
+    attempt(how, done);
+  }
+
+  /** The same, and returns whether the first attempt was complete. */
+  changed(at: Region, key: string, how: Announcement): boolean {
+    return this.#await<boolean>("an invalidation", (done) => this.change(at, key, how, done));
+  }
+
+  /** `getOrLoad`. Calls `done` with the cached value, or undefined after a load or an error. */
+  read(at: Region, key: string, done: (hit: string | undefined) => void = () => undefined): void {
+    this.#keys.add(key);
+    const promised = this.#promised.get(`${at.name} ${key}`) ?? 0;
+    const terms = { lease: "if-miss", leaseMs: 1000, waitMs: 0, acceptStale: false } as const;
+    this.#request(at, { kind: "load", namespace, key: utf8(key), near: false, ...terms }, (end) => {
+      const reply = end.kind === "reply" && end.reply.kind === "get" ? end.reply : undefined;
+      if (reply?.status !== "HIT") return this.#load(at, key, reply?.lease, () => done(undefined));
+      const value = fromUtf8(reply.value);
+      const text = `${at.name} returns row ${value} of ${key} after a receipt for row ${promised}`;
+      this.#stage.demand(value === written || Number(value) >= promised, "I49", text);
+      return done(value);
+    });
+  }
+
+  /** Reads until the region has cached the key. */
+  cache(at: Region, key: string): string {
+    for (let tries = 0; tries < 100; tries++) {
+      const hit = this.#await<string | undefined>("a read", (done) => this.read(at, key, done));
+      if (hit !== undefined) return hit;
+      if (tries > 0) this.#stage.runFor(50);
+    }
+    this.#stage.demand(false, "I52", `${at.name} does not cache ${key}`);
+    return "";
+  }
+
+  /** Deletes a key that no row has. */
+  deleteOther(at: Region, key: string): void {
+    const request = { kind: "delete", namespace, key: utf8(key) } as const;
+    this.#await<Attempt>("a delete", (done) => this.#request(at, request, done));
+  }
+
+  /** Ends all faults. Then every region must converge (I50) and fall silent (I52). */
+  finish({ allowsGaps }: { readonly allowsGaps: boolean }): void {
+    const stage = this.#stage;
+    for (const region of this.regions) {
+      region.isPartitioned = false;
+      for (const replica of region.replicas) replica.isStalled = false;
+      this.worker(region).start();
+    }
+    this.#eventually("whole clusters", (one) => {
+      one.cluster.bootAll();
+      return one.stage.isWhole();
+    });
+    this.#settle();
+    const before = this.#requests();
+    for (const region of this.regions) for (const key of this.#keys) this.#checkFinal(region, key);
+    const loads = this.#loads;
+    stage.runFor(300);
+    for (const region of this.regions) for (const key of this.#keys) this.cache(region, key);
+    const isQuiet = this.#loads === loads && this.#requests() === before;
+    stage.demand(isQuiet, "I52", "loads or invalidations continue without any change");
+    for (const region of this.regions) {
+      const { gaps } = this.worker(region);
+      stage.demand(allowsGaps || gaps === 0, "I51", `${region.name}'s link had ${gaps} gaps`);
+      if (region.stage !== stage) region.cluster.checkAtEnd();
+      this.worker(region).stop("graceful");
+    }
+  }
+
+  #checkFinal(region: Region, key: string): void {
+    const [value, row] = [this.cache(region, key), this.world.database.read(key)];
+    const text = `${region.name} keeps row ${value} of ${key}, which is now ${row}`;
+    this.#stage.demand(value === written || Number(value) === row, "I50", text);
+  }
+
+  /** Waits until all invalidations are delivered, and stay so. */
+  #settle(): void {
+    const isIdle = (region: Region): boolean =>
+      this.#unannounced === 0 &&
+      this.worker(region).isIdle &&
+      region.replicas.every(({ replayed }) => replayed === this.world.database.position);
+    for (let round = 0, before = -1; before !== this.#requests(); round++) {
+      this.#stage.demand(round < 20, "I52", "the links never fall silent");
+      this.#eventually("idle links", isIdle, "I52");
+      before = this.#requests();
+      this.#stage.runFor(round === 0 ? 520 : 250);
+      if (!this.regions.every(isIdle)) before = -1;
+    }
+  }
+
+  #requests(): number {
+    return [...this.#workers.values()].reduce((sum, { requests }) => sum + requests, 0);
+  }
+
+  #eventually(what: string, holds: (region: Region) => boolean, by: "I22" | "I52" = "I22"): void {
+    const stage = this.#stage;
+    for (const end = stage.now + settleMsMax; !this.regions.map(holds).every(Boolean); ) {
+      if (stage.now >= end) {
+        const missing = this.regions.map(({ cluster }) => missingForLiveness(cluster) ?? "whole");
+        stage.demand(false, by, `never came: ${what} (${missing.join("; ")})`);
+      }
+      stage.runFor(50);
+    }
+  }
+
+  #await<Result>(what: string, begin: (done: (result: Result) => void) => void): Result {
+    const results: Result[] = [];
+    begin((result) => results.push(result));
+    this.#stage.eventually(`the end of ${what}`, () => results.length > 0);
+    return results[0] as Result;
+  }
+
+  #request(at: Region, request: DataRequest, done: (end: Attempt) => void): void {
+    this.world.ask(at, { kind: "data", request, epoch: 0 }, requestMs, done);
+  }
+
+  #load(at: Region, key: string, lease: GetReply["lease"], done: () => void): void {
+    const { database, random, scheduler } = this.world;
+    if (lease === undefined) {
+      done();
+      return;
+    }
+    this.#loads++;
+    const position = at.replicas.length === 0 ? undefined : random.pick(at.replicas).replayed;
+    const loaded = { kind: "value", value: utf8(`${database.read(key, position)}`) } as const;
+    const fill = { ...itemOf(key), kind: "fill", lease: lease.stamp, loaded } as const;
+    const loadMs = random.chance(0.1) ? random.float() * 300 : 1;
+    scheduler.after(loadMs, () => this.#request(at, fill, done));
+  }
+
+  #announce(at: Region, key: string, how: Announcement, done: (isOk: boolean) => void): void {
+    const { by, wait = "IN_SYNC", soft = false } = how;
+    const replied = (end: Attempt): void => done(end.kind === "reply");
+    if (by === "delete") this.#request(at, { kind: "delete", namespace, key: utf8(key) }, replied);
+    else if (by === "set") {
+      const plain = { value: utf8(written), condition: { kind: "none" }, tags: [] } as const;
+      this.#request(at, { ...itemOf(key), kind: "set", ...plain, loadStamp: undefined }, replied);
+    } else {
+      const keys = by === "key" ? [utf8(key)] : [];
+      const tags = by === "tag" ? itemOf(key).tags : [];
+      const what = { namespace, keys, tags, wholeNamespace: by === "namespace" };
+      this.world.invalidate(at, { ...what, soft, wait }, done);
+    }
+  }
+
+  #promise(at: Region, { key, row }: { key: string; row: number }, { wait }: Announcement): void {
+    const own = wait === "REGION" || at.replicas.length === 0 ? [at] : [];
+    for (const { name } of wait === "ALL" ? this.regions : own) {
+      const id = `${name} ${key}`;
+      this.#promised.set(id, Math.max(row, this.#promised.get(id) ?? 0));
+    }
+  }
+}
+
+function itemOf(key: string) {
+  const unset = { ttlJitterPct: undefined, graceMs: undefined, writeConcern: undefined };
+  const tags = [`tag-${key.charCodeAt(key.length - 1) % 3}`];
+  return {
+    namespace,
+    key: utf8(key),
+    ttl: "default",
+    tags,
+    identity: undefined,
+    ...unset,
+  } as const;
+}

@@ -1,0 +1,151 @@
+// A simulated `holdfast link`: the production links and lanes, with the simulated world as their
+// ports, and a state file that outlives the process.
+
+import type { Names } from "../../../../src/changes/link/name-set.js";
+import { Link, type LinkPorts, type SavedLink } from "../../../../src/link/link.js";
+import { selfLink } from "../../../../src/model/settings.js";
+import { NodeHealth } from "../../../../src/sdk/call/node-health.js";
+import { Router } from "../../../../src/sdk/map/router.js";
+import { nearTickMs } from "../../../../src/sdk/near/near-cache.js";
+import { nearLink } from "../near-link.js";
+import { learnMap } from "../sim-near.js";
+import type { LinkedRegion, LinkedWorld } from "./linked-world.js";
+
+/** One run of the worker. A killed one's requests may still arrive. */
+type Process = { isAlive: boolean; readonly links: Link[]; readonly router: Router };
+
+const saveMs = 500;
+const requestMs = 2500;
+
+export class SimLinkWorker {
+  readonly #world: LinkedWorld;
+  readonly #region: LinkedRegion;
+  readonly #bytesMax: number | undefined;
+  #process: Process | undefined;
+  /** The state file. */
+  saved = new Map<string, SavedLink>();
+  /** Gaps after a saved position. */
+  gaps = 0;
+  requests = 0;
+
+  constructor(world: LinkedWorld, region: LinkedRegion, bytesMax: number | undefined) {
+    this.#world = world;
+    this.#region = region;
+    this.#bytesMax = bytesMax;
+  }
+
+  /** The regions that it delivers to, by the names of the links. */
+  get targets(): ReadonlyMap<string, LinkedRegion> {
+    const own = this.#region;
+    const targets = this.#world.regions.filter((one) => one !== own || own.replicas.length > 0);
+    return new Map(targets.map((one) => [one === own ? selfLink : one.name, one]));
+  }
+
+  get isRunning(): boolean {
+    return this.#process !== undefined;
+  }
+
+  /** Whether it follows every shard and has nothing to deliver. */
+  get isIdle(): boolean {
+    const states = this.#process?.links.map(({ state }) => state) ?? [];
+    const isIdle = states.every(({ following, pending }) => {
+      return pending === 0 && following.shards === following.of;
+    });
+    return states.length > 0 && isIdle;
+  }
+
+  start(): void {
+    if (this.#process !== undefined) return;
+    const router = new Router([], new NodeHealth(), { region: "local", zone: "none" });
+    const process: Process = { isAlive: true, links: [], router };
+    this.#process = process;
+    this.#every(process, nearTickMs, () => {
+      this.#fetchMap(process);
+      for (const link of process.links) link.tick();
+    });
+    this.#every(process, saveMs, () => this.#save(process, false));
+    this.#fetchMap(process);
+  }
+
+  stop(how: "graceful" | "killed"): void {
+    const process = this.#process;
+    if (process === undefined) return;
+    this.#process = undefined;
+    process.isAlive = false;
+    for (const link of process.links) link.close();
+    if (how === "graceful") this.#save(process, true);
+  }
+
+  #save({ links }: Process, withBacklog: boolean): void {
+    for (const link of links) this.saved.set(link.name, link.saved(withBacklog));
+  }
+
+  #every(process: Process, ms: number, work: () => void): void {
+    this.#world.scheduler.after(ms, () => {
+      if (!process.isAlive) return;
+      work();
+      this.#every(process, ms, work);
+    });
+  }
+
+  #fetchMap(process: Process): void {
+    const { scheduler } = this.#world;
+    this.#world.ask(this.#region, { kind: "map" }, nearTickMs, (attempt) => {
+      if (attempt.kind !== "map" || attempt.map.shards.length === 0 || !process.isAlive) return;
+      learnMap(process.router, attempt.map, scheduler.now);
+      for (const [name, target] of process.links.length === 0 ? this.targets : []) {
+        const lane = { replicas: target.replicas.length, isSelf: name === selfLink };
+        const options = { name, saved: this.saved.get(name), bytesMax: this.#bytesMax, ...lane };
+        process.links.push(new Link(options, this.#ports(process, target)));
+      }
+      for (const link of process.links) link.settle();
+    });
+  }
+
+  #ports(process: Process, target: LinkedRegion): LinkPorts {
+    const world = this.#world;
+    const { scheduler, random, database } = world;
+    const { door, nodes, facts } = this.#region.cluster;
+    const call = <Result>(
+      to: LinkedRegion,
+      serve: (reply: (result: Result) => void) => void,
+      done: (result: Result | Error) => void,
+    ): void => {
+      world.call({ from: this.#region, to, timeoutMs: requestMs }, serve, (result) => {
+        if (process.isAlive) done(result);
+      });
+    };
+    return {
+      source: {
+        map: () => process.router.map,
+        now: () => scheduler.now,
+        connect: nearLink({ scheduler, random, door, nodes, facts, isDeafTo: () => false }),
+      },
+      invalidate: (names, done) => {
+        this.requests++;
+        call<Error | undefined>(target, (reply) => this.#deliver(target, names, reply), done);
+      },
+      position: (done) => call(world.home, (reply) => reply(BigInt(database.position)), done),
+      replayed: (replica, done) => {
+        call(target, (reply) => reply(BigInt(target.replicas[replica]?.replayed ?? 0)), done);
+      },
+      setTimer: (ms, work) => {
+        const event = scheduler.after(ms + 0.1, work);
+        return () => scheduler.cancel(event);
+      },
+      onGap: (_shard, isFirstStart) => {
+        if (!isFirstStart || this.saved.size > 0) this.gaps++;
+      },
+    };
+  }
+
+  #deliver(target: LinkedRegion, sent: Names, reply: (error: Error | undefined) => void): void {
+    const { namespace, kind, names, soft } = sent;
+    const keys = kind === "keys" ? names.map((name) => Buffer.from(name, "latin1")) : [];
+    const tags = kind === "tags" ? names : [];
+    const what = { namespace, keys, tags, wholeNamespace: kind === "whole", soft, local: true };
+    this.#world.invalidate(target, { ...what, wait: "IN_SYNC" }, (isComplete) => {
+      reply(isComplete ? undefined : new Error("the target did not confirm"));
+    });
+  }
+}
