@@ -2,6 +2,7 @@
 // the exit code, for scripts and container health checks.
 
 import type { Command } from "commander";
+import { remedyFor } from "../../src/model/redis-rejections.js";
 import { CacheError, type ClusterStatus } from "../../src/sdk/index.js";
 import type { Context } from "../context.js";
 import { type ExitCode, exitCodes } from "../exit-code.js";
@@ -69,7 +70,8 @@ function statusRecord(status: ClusterStatus) {
   const versions = { version, nextVersion, nextVersionWaitsFor };
   const regions = status.regions === null ? {} : { regions: status.regions };
   const head = { clusterId, leader, term, mapVersion, nodes, shards };
-  return { ...head, ...versions, lostVotes, ...regions, ...doubt };
+  const { redisRejections = {} } = status;
+  return { ...head, ...versions, lostVotes, redisRejections, ...regions, ...doubt };
 }
 
 function homeText({ regions, nodes, shards }: ClusterStatus): [string, string][] {
@@ -111,6 +113,10 @@ function statusText(context: Context, status: ClusterStatus): string {
     next === undefined ? summary : `${summary}\n${facts([["upgrade", next]])}`,
     nodeTable(context, status.nodes),
   ];
+  for (const [reason, count] of Object.entries(status.redisRejections ?? {})) {
+    const rejected = `Redis requests rejected in the last hour (${reason}): ${count}`;
+    text.push(`${yellow(rejected)}\n  ${remedyFor(reason)}`);
+  }
   if (doubt !== undefined) text.unshift(doubt);
   if (!isFlawless) text.unshift((isHealthy ? yellow : red)(`${opening}.`));
   return text.join("\n\n");

@@ -1,4 +1,4 @@
-// The console's Clients page: the slow log and the Redis connections of all nodes.
+// The console's Clients page: rejected requests, the slow log and the Redis connections of all nodes.
 
 import { useCallback } from "preact/hooks";
 import type { ClientsView } from "../api/console/view.js";
@@ -13,10 +13,23 @@ export function ClientsPage({ query }: { readonly query: Query }) {
   const load = useCallback(() => query<ClientsView>("clients", {}), [query]);
   const view = usePolled(load, refreshMs);
   if (typeof view !== "object") return <p class="quiet">{view ?? "Loading…"}</p>;
-  const { clients, clientCount, slow, silentNodes } = view;
+  const { clients, clientCount, slow, rejections, silentNodes } = view;
   return (
     <>
       {silentNodes.length > 0 && <p class="bad">No data from {silentNodes.join(", ")}.</p>}
+      {rejections.length > 0 && (
+        <section class="card" aria-labelledby="rejections">
+          <h2 id="rejections">Rejected requests</h2>
+          <p class="quiet">
+            Redis may have served these requests of the last hour. Cache libraries often hide the
+            error, and keep stale data.
+          </p>
+          <TextTable
+            heads={["Reason", "Requests", "Remedy"]}
+            rows={rejections.map(({ reason, count, remedy }) => [reason, String(count), remedy])}
+          />
+        </section>
+      )}
       <section class="card" aria-labelledby="slow">
         <h2 id="slow">Slow log</h2>
         <p class="quiet">

@@ -296,6 +296,9 @@ export namespace cache {
             /** The replication factor, as in ClusterSettings. It may exceed the number of nodes. */
             copies?: (number|null)|undefined;
 
+            /** Redis requests of the last hour that Holdfast rejected although Redis may have served them. */
+            redisRejections: cache.v1.RedisRejections[];
+
             /**
              * Creates a new GetStatusResponse instance using the specified properties.
              * @param [properties] Properties to set
@@ -379,12 +382,86 @@ export namespace cache {
                 /** The replication factor, as in ClusterSettings. It may exceed the number of nodes. */
                 copies?: (number|null)|undefined;
 
+                /** Redis requests of the last hour that Holdfast rejected although Redis may have served them. */
+                redisRejections?: (cache.v1.RedisRejections.$Properties[]|null)|undefined;
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
 
             /** Shape of a GetStatusResponse. */
             type $Shape = cache.v1.GetStatusResponse.$Properties;
+        }
+
+        /**
+         * Properties of a RedisRejections.
+         * @deprecated Use cache.v1.RedisRejections.$Properties instead.
+         */
+        interface IRedisRejections extends cache.v1.RedisRejections.$Properties {
+        }
+
+        /** Represents a RedisRejections. */
+        class RedisRejections {
+
+            /**
+             * Constructs a new RedisRejections.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.RedisRejections.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** cross_slot, limit, timeout or unsupported. */
+            reason: string;
+
+            /** RedisRejections count. */
+            count: number;
+
+            /**
+             * Creates a new RedisRejections instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns RedisRejections instance
+             */
+            static create(properties: cache.v1.RedisRejections.$Shape): cache.v1.RedisRejections & cache.v1.RedisRejections.$Shape;
+            static create(properties?: cache.v1.RedisRejections.$Properties): cache.v1.RedisRejections;
+
+            /**
+             * Encodes the specified RedisRejections message. Does not implicitly {@link cache.v1.RedisRejections.verify|verify} messages.
+             * @param message RedisRejections message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.RedisRejections.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a RedisRejections message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.RedisRejections & cache.v1.RedisRejections.$Shape} RedisRejections
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.RedisRejections & cache.v1.RedisRejections.$Shape;
+        }
+
+        namespace RedisRejections {
+
+            /** Properties of a RedisRejections. */
+            interface $Properties {
+
+                /** cross_slot, limit, timeout or unsupported. */
+                reason?: (string|null)|undefined;
+
+                /** RedisRejections count */
+                count?: (number|null)|undefined;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a RedisRejections. */
+            type $Shape = cache.v1.RedisRejections.$Properties;
         }
 
         /**

@@ -319,6 +319,7 @@ export const cache = $root.cache = (() => {
                 this.lostVotes = [];
                 this.voters = [];
                 this.silentVoters = [];
+                this.redisRejections = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -342,6 +343,7 @@ export const cache = $root.cache = (() => {
             GetStatusResponse.prototype.voters = $util.emptyArray;
             GetStatusResponse.prototype.silentVoters = $util.emptyArray;
             GetStatusResponse.prototype.copies = null;
+            GetStatusResponse.prototype.redisRejections = $util.emptyArray;
 
             let $oneOfFields;
 
@@ -413,6 +415,9 @@ export const cache = $root.cache = (() => {
                         writer.uint32(178).string(message.silentVoters[i]);
                 if (message.copies != null && $Object.hasOwnProperty.call(message, "copies"))
                     writer.uint32(184).uint32(message.copies);
+                if (message.redisRejections != null && message.redisRejections.length)
+                    for (let i = 0; i < message.redisRejections.length; ++i)
+                        $root.cache.v1.RedisRejections.encode(message.redisRejections[i], writer.uint32(322).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -579,6 +584,14 @@ export const cache = $root.cache = (() => {
                             message._copies = "copies";
                             continue;
                         }
+                    case 40: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.redisRejections && message.redisRejections.length))
+                                message.redisRejections = [];
+                            message.redisRejections.push($root.cache.v1.RedisRejections.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -597,6 +610,104 @@ export const cache = $root.cache = (() => {
             };
 
             return GetStatusResponse;
+        })();
+
+        v1.RedisRejections = (function() {
+
+            const RedisRejections = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            RedisRejections.prototype.reason = "";
+            RedisRejections.prototype.count = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+
+            RedisRejections.create = function(properties) {
+                return new RedisRejections(properties);
+            };
+
+            RedisRejections.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.reason != null && $Object.hasOwnProperty.call(message, "reason") && message.reason !== "")
+                    writer.uint32(10).string(message.reason);
+                if (message.count != null && $Object.hasOwnProperty.call(message, "count") && (typeof message.count === "object" ? message.count.low || message.count.high : message.count !== 0))
+                    writer.uint32(16).uint64(message.count);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            RedisRejections.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.cache.v1.RedisRejections();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.reason = value;
+                            else
+                                delete message.reason;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.count = value;
+                            else
+                                delete message.count;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return RedisRejections;
         })();
 
         v1.ShardCounts = (function() {

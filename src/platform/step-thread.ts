@@ -1,6 +1,6 @@
-// Implements the port `StepRunner` with a worker thread, which starts on first use and exits when
-// idle. The thread blocks while the main thread serves its reads, so commands and scripts need no
-// resumable form.
+// Implements the port `StepRunner` with worker threads, which start on first use and exit when idle.
+// A thread blocks while the main thread serves its reads, so commands and scripts need no resumable
+// form.
 
 import {
   MessageChannel,
@@ -19,7 +19,13 @@ const idleMs = 60_000;
 const sliceMs = 5;
 const lingerMs = 0.5;
 
-type Message = { readonly bytes: Uint8Array; readonly isOutcome: boolean };
+/** Buffers from this size on change threads without being copied. */
+const transferBytesMin = 256 * 1024;
+
+/** Answers a thread's question about the process, as opposed to a read from its shard. */
+export type Query = (question: Uint8Array) => Uint8Array;
+
+type Message = { readonly bytes: Uint8Array; readonly kind: "data" | "query" | "outcome" };
 type LinkParts = {
   readonly port: MessagePort;
   readonly sent: Int32Array;
@@ -34,9 +40,11 @@ class Link {
     this.#parts = parts;
   }
 
-  send(bytes: Uint8Array, isOutcome = false): void {
+  /** Large bytes must have a buffer of their own, and cannot be used afterwards. */
+  send(bytes: Uint8Array, kind: Message["kind"] = "data"): void {
     const { port, sent } = this.#parts;
-    port.postMessage({ bytes, isOutcome } satisfies Message);
+    const moved = bytes.length < transferBytesMin ? [] : [bytes.buffer as ArrayBuffer];
+    port.postMessage({ bytes, kind } satisfies Message, moved);
     Atomics.add(sent, 0, 1);
     Atomics.notify(sent, 0);
   }
@@ -54,20 +62,48 @@ class Link {
 
 type Thread = { readonly worker: Worker; readonly port: MessagePort; readonly link: Link };
 
-export class StepThread implements StepRunner {
+export type StepThreadsOptions = {
+  /** A module that calls {@link serveSteps}. */
+  readonly program: URL;
+  /** The node's memory for items, with which each thread's heap limit grows. */
+  readonly memoryBytes: number;
+  readonly query: Query;
+};
+
+export class StepThreads implements StepRunner {
+  readonly #options: StepThreadsOptions;
+  readonly #threads: StepThread[] = [];
+
+  constructor(options: StepThreadsOptions) {
+    this.#options = options;
+  }
+
+  start(run: StepRun): { cancel(): void } {
+    let thread = this.#threads.find(({ isFree }) => isFree);
+    if (thread === undefined) {
+      thread = new StepThread(this.#options);
+      this.#threads.push(thread);
+    }
+    return thread.start(run);
+  }
+}
+
+class StepThread {
   readonly #program: URL;
   readonly #heapMbMax: number;
+  readonly #query: Query;
   #thread: Thread | undefined;
   #run: StepRun | undefined;
   #idle: NodeJS.Timeout | undefined;
 
-  /**
-   * @param program a module that calls {@link serveSteps}
-   * @param memoryBytes the node's memory for items, with which the thread's heap limit grows
-   */
-  constructor(program: URL, memoryBytes: number) {
+  constructor({ program, memoryBytes, query }: StepThreadsOptions) {
     this.#heapMbMax = Math.min(2048, 192 + Math.floor(memoryBytes / 2 ** 20 / 8));
     this.#program = program;
+    this.#query = query;
+  }
+
+  get isFree(): boolean {
+    return this.#run === undefined;
   }
 
   start(run: StepRun): { cancel(): void } {
@@ -105,8 +141,9 @@ export class StepThread implements StepRunner {
     if (this.#thread !== thread || run === undefined) return;
     const end = performance.now() + sliceMs;
     let message: Message | undefined = first;
-    while (message?.isOutcome === false) {
-      thread.link.send(run.fetch(message.bytes));
+    while (message !== undefined && message.kind !== "outcome") {
+      const { kind, bytes }: Message = message;
+      thread.link.send(kind === "query" ? this.#query(bytes) : run.fetch(bytes));
       message = performance.now() < end ? thread.link.poll(lingerMs) : undefined;
     }
     if (message === undefined) return;
@@ -130,7 +167,9 @@ export class StepThread implements StepRunner {
 }
 
 /** The worker thread's main loop. It ends when the main thread terminates it. */
-export function serveSteps(run: (job: Uint8Array, fetch: StepRun["fetch"]) => Uint8Array): never {
+export function serveSteps(
+  create: (query: Query) => (job: Uint8Array, fetch: StepRun["fetch"]) => Uint8Array,
+): never {
   const link = new Link(workerData);
   const receive = (): Uint8Array => {
     for (;;) {
@@ -138,9 +177,12 @@ export function serveSteps(run: (job: Uint8Array, fetch: StepRun["fetch"]) => Ui
       if (message !== undefined) return message.bytes;
     }
   };
-  const fetch = (request: Uint8Array): Uint8Array => {
-    link.send(request);
-    return receive();
-  };
-  for (;;) link.send(run(receive(), fetch), true);
+  const ask =
+    (kind: Message["kind"]) =>
+    (request: Uint8Array): Uint8Array => {
+      link.send(request, kind);
+      return receive();
+    };
+  const run = create(ask("query"));
+  for (;;) link.send(run(receive(), ask("data")), "outcome");
 }

@@ -10,6 +10,6 @@ export type StepRun = {
 };
 
 export type StepRunner = {
-  /** Starts a run. The previous one must be done or cancelled. */
+  /** Starts a run. Each one that is neither done nor cancelled occupies a thread. */
   start(run: StepRun): { cancel(): void };
 };

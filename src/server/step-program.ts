@@ -2,7 +2,9 @@
 
 import { runDetached } from "../cache/write/detached-view.js";
 import { serveSteps } from "../platform/step-thread.js";
-import { stepProgramFor } from "./step-world.js";
+import { backgroundProgram } from "./step-world.js";
 
-const program = stepProgramFor("background");
-serveSteps((job, fetch) => runDetached(program, job, fetch));
+serveSteps((query) => {
+  const program = backgroundProgram(query);
+  return (job, fetch) => runDetached(program, job, fetch);
+});

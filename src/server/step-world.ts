@@ -3,22 +3,51 @@
 import { randomBytes } from "node:crypto";
 import { refusedInScripts } from "../api/resp/all-commands.js";
 import { Random } from "../base/random.js";
+import { bytes, counter, flag, message, struct, text } from "../base/shape.js";
 import type { StepProgram } from "../model/step.js";
+import { type Query, StepThreads } from "../platform/step-thread.js";
 import { systemClock } from "../platform/system-clock.js";
 import { threadMs } from "../platform/thread-time.js";
 import { createStepProgram, type StepWorld } from "../redis/executor.js";
+import { usualSlice } from "../redis/types/work.js";
+
+type Subscribers = NonNullable<StepWorld["subscribers"]>;
+
+const audience = message(struct({ namespace: text(), channel: bytes, isSharded: flag }));
+const count = message(counter());
 
 /** A worker thread cannot load TypeScript, so a node that runs from source uses the build. */
-export const stepThreadProgram: URL = new URL(
+const stepThreadProgram: URL = new URL(
   `${import.meta.url.endsWith(".ts") ? "../../dist/src/server" : "."}/step-program.js`,
   import.meta.url,
 );
 
-export function stepProgramFor(thread: NonNullable<StepWorld["thread"]>): StepProgram {
+/** The Redis engine of one node. */
+export class StepEngine {
+  /** Set by the Redis listener, which is created later. */
+  subscribers: Subscribers = () => 0;
+  readonly program: StepProgram = programFor({ slice: usualSlice }, (to) => this.subscribers(to));
+  readonly runner: StepThreads;
+
+  constructor(memoryBytes: number) {
+    const query: Query = (question) => count.encode(this.subscribers(audience.decode(question)));
+    this.runner = new StepThreads({ program: stepThreadProgram, memoryBytes, query });
+  }
+}
+
+export function backgroundProgram(query: Query): StepProgram {
+  return programFor("background", (to) => count.decode(query(audience.encode(to))));
+}
+
+function programFor(
+  thread: NonNullable<StepWorld["thread"]>,
+  subscribers: Subscribers,
+): StepProgram {
   return createStepProgram({
     clock: { ...systemClock, cpuMs: threadMs },
     random: new Random(randomBytes(4).readUInt32LE()),
     refusal: refusedInScripts,
+    subscribers,
     thread,
   });
 }

@@ -34,7 +34,7 @@ export class SimulatedSource implements ConsoleSource {
     item: () => Promise.reject(new Error("no items")),
   };
   readonly clients = () =>
-    Promise.resolve({ clientCount: 0, clients: [], slow: [], silentNodes: [] });
+    Promise.resolve({ clientCount: 0, clients: [], slow: [], rejections: [], silentNodes: [] });
   readonly self = "n1";
   readonly release = "0.1.0";
   readonly asked: Action[] = [];

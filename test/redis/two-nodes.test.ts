@@ -1,9 +1,12 @@
 // What needs a second node: WAIT counts its copies, and its subscribers hear of keys elsewhere.
 import { expect, it } from "vitest";
+import { connect } from "../../src/sdk/index.js";
+import { build } from "../built-programs.js";
 import { eventually } from "../eventually.js";
 import { startRedisNode } from "./redis-node.js";
 
 it("counts copies for WAIT, and tells subscribers of both nodes", async () => {
+  build();
   await using first = await startRedisNode();
   const redis = first.client();
   await redis.set("early", "1");
@@ -27,4 +30,30 @@ it("counts copies for WAIT, and tells subscribers of both nodes", async () => {
   });
   await Promise.all(keys.map((key) => redis.pexpire(key, 10)));
   await eventually(() => expect(expired.sort()).toEqual(keys.sort()));
+
+  // A script counts the subscribers of all nodes, also from the background thread.
+  const local = first.client();
+  await Promise.all([subscriber.psubscribe("news:*", "*:7", "other*"), local.subscribe("news:7")]);
+  const publish = "for i = 1, ARGV[1] do end return redis.call('PUBLISH', 'news:7', 'm')";
+  await eventually(async () => expect(await redis.eval(publish, 0, 1)).toBe(3));
+  expect(await redis.eval(publish, 0, 200_000)).toBe(3);
+  subscriber.disconnect();
+  await eventually(async () => expect(await redis.eval(publish, 0, 1)).toBe(1));
+
+  // The status sums the rejections that Redis would not have made.
+  await redis.call("JSON.GET", "k").catch(() => undefined);
+  await redis.lpush("key:list", "x");
+  await redis.get("key:list").catch(() => undefined);
+  for (const client of [redis, second.client()]) {
+    await expect(client.rename("a", "b")).rejects.toThrow("one_slot=true");
+  }
+  await redis
+    .multi()
+    .setrange("a", 9_000_000, "x")
+    .incr("{a}n")
+    .exec()
+    .catch(() => undefined);
+  await using sdk = await connect({ endpoints: [first.endpoint] });
+  const { redisRejections } = await sdk.admin.status();
+  expect(redisRejections).toEqual({ cross_slot: 2, limit: 1, unsupported: 1 });
 });

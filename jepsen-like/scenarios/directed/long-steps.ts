@@ -94,6 +94,46 @@ const contended: Directed = {
   },
 };
 
+const expiring: Directed = {
+  name: "long-step-on-expiring-key",
+  rule: "§16 a long operation keeps its locks when it restarts, so that it ends",
+  script(stage) {
+    const { shard, primary } = castOf(stage);
+    const [key] = pairIn(stage, shard);
+    const renewal = step(`SET ${key} 7 PX 100`);
+    const padding = ` ${key}-absent`.repeat(2 * simSlice);
+    primary.longStepMs = 300;
+    start(stage, primary, [renewal])();
+    const long = start(stage, primary, [step(`INCR ${key}; PEXPIRE ${key} 900; EXISTS${padding}`)]);
+    for (let round = 0; round < 40; round++) {
+      stage.runFor(40);
+      start(stage, primary, [renewal]);
+    }
+    stage.demand(long() === "1 1 0", "I29", `the long operation gave ${long()}`);
+  },
+};
+
+const beside: Directed = {
+  name: "long-read-beside-long-write",
+  rule: "§16 a long read does not wait for a long write, whose commit waits for the read",
+  script(stage) {
+    const { shard, primary } = castOf(stage);
+    const [key] = pairIn(stage, shard);
+    const padding = ` ${key}-absent`.repeat(2 * simSlice);
+    const read = step(`GET ${key}; EXISTS${padding}`);
+    run(stage, primary, `SET ${key} 1`);
+    primary.longStepMs = 2000;
+    const write = start(stage, primary, [longIncrement(key)]);
+    stage.runFor(100);
+    primary.longStepMs = 50;
+    const early = start(stage, primary, [read])();
+    primary.longStepMs = 3000;
+    const late = start(stage, primary, [read]);
+    const seen = `${early}, ${late()}, ${write()}`;
+    stage.demand(seen === "1 0, 1 0, 2 0", "I29", `two reads and a write gave ${seen}`);
+  },
+};
+
 const split: Directed = {
   name: "long-step-through-split",
   rule: "§16 a long operation ends with its primary's epoch, and runs again at the new owner",
@@ -134,4 +174,11 @@ const ordered: Directed = {
   },
 };
 
-export const longStepScenarios: readonly Directed[] = [validated, contended, split, ordered];
+export const longStepScenarios: readonly Directed[] = [
+  validated,
+  contended,
+  expiring,
+  beside,
+  split,
+  ordered,
+];

@@ -18,7 +18,7 @@ export function consoleOf(parts: {
   readonly node: NodeDriver;
   readonly backend: AdminBackend;
   readonly items: KeyBrowserParts;
-  readonly redis: Pick<RedisListener, "services">;
+  readonly redis: Pick<RedisListener, "rejections" | "services">;
   readonly meter: RequestMeter;
   readonly guard: AccessGuard;
   /** Whether the node has TLS. */
@@ -28,7 +28,7 @@ export function consoleOf(parts: {
   const history = new TrafficHistory(node, meter);
   const watch = new ClusterWatch({ ...backend, node, history });
   const keys = new KeyBrowser(parts.items, systemClock);
-  const activity = new RedisActivity(node, parts.redis.services);
+  const activity = new RedisActivity(node, parts.redis);
   const release = releaseVersion();
   return new Console(
     new NodeConsole({ release, isSecure, clock: systemClock, watch, backend, keys, activity }),

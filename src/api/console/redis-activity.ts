@@ -5,6 +5,7 @@ import { utf8 } from "../../base/bytes.js";
 import { counter, flag, list, message, struct, text } from "../../base/shape.js";
 import { after } from "../../base/time.js";
 import type { NodeDriver } from "../../driver/node.js";
+import { remedyFor } from "../../model/redis-rejections.js";
 import { askNodes } from "../../service/admin/ask-nodes.js";
 import { isVisible } from "../resp/client-visibility.js";
 import type { RedisListener } from "../resp/listener.js";
@@ -40,11 +41,11 @@ const nameLengthMax = 200;
 
 export class RedisActivity {
   readonly #node: NodeDriver;
-  readonly #services: RedisListener["services"];
+  readonly #redis: Pick<RedisListener, "services" | "rejections">;
 
-  constructor(node: NodeDriver, services: RedisListener["services"]) {
+  constructor(node: NodeDriver, redis: Pick<RedisListener, "services" | "rejections">) {
     this.#node = node;
-    this.#services = services;
+    this.#redis = redis;
     node.calls.serve(method, ({ payload, reply }) => {
       reply(report.encode(this.#report(request.decode(payload))));
     });
@@ -52,7 +53,7 @@ export class RedisActivity {
 
   async view({ name: user = "", mayOperate, readsAll, reads }: Viewer): Promise<ClientsView> {
     const { calls, self, state, options } = this.#node;
-    const namespaces = this.#services.databases.namespaces().filter(reads);
+    const namespaces = this.#redis.services.databases.namespaces().filter(reads);
     const access = { user, namespaces, mayOperate, readsAll };
     const reports = [this.#report(access)];
     const others = [...state.nodes.values()]
@@ -65,6 +66,7 @@ export class RedisActivity {
       deadline,
       decode: report.decode,
     } as const;
+    const counts = this.#redis.rejections();
     const silentNodes = await new Promise<readonly string[]>((done) => {
       if (state.clusterVersion < versionNeeded) done(others);
       else askNodes(calls, others, call, { take: (_from, one) => reports.push(one), done });
@@ -74,13 +76,18 @@ export class RedisActivity {
       clientCount: reports.reduce((sum, one) => sum + one.clientCount, 0),
       clients: reports.flatMap((one) => one.clients).sort((a, b) => b.ageMs - a.ageMs),
       slow: slow.slice(0, slowCommandsMax),
+      rejections: Object.entries(await counts).map(([reason, count]) => ({
+        reason,
+        count,
+        remedy: remedyFor(reason),
+      })),
       silentNodes,
     };
   }
 
   #report(access: ReturnType<typeof request.decode>): ReturnType<typeof report.decode> {
     const { self: node } = this.#node;
-    const { clients, stats } = this.#services;
+    const { clients, stats } = this.#redis.services;
     const visible = [...clients.values()].filter(
       (one) => access.mayOperate || isVisible(one, access),
     );

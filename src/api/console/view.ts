@@ -233,6 +233,12 @@ export type ClientsView = {
     readonly client: string;
     readonly namespace: string;
   }[];
+  /** Requests of the last hour that Redis itself may have served. */
+  readonly rejections: readonly {
+    readonly reason: string;
+    readonly count: number;
+    readonly remedy: string;
+  }[];
   readonly silentNodes: readonly string[];
 };
 

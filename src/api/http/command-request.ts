@@ -1,6 +1,8 @@
 // Parses commands from HTTP requests in the formats of the Upstash REST API (one command in the
 // path, or one or several as JSON in the body), and encodes them as RESP requests.
 
+import { parseCommands, RequestError } from "./json-commands.js";
+
 /** A word of a command: text, or bytes as they came. */
 export type Word = string | Uint8Array;
 
@@ -23,11 +25,7 @@ export type Url = {
   readonly token: string | undefined;
 };
 
-/** The request says nothing that could be run. */
-export class RequestError extends Error {
-  override readonly name = "RequestError";
-}
-
+const partLength = 256 * 1024;
 const streams = new Set(["subscribe", "psubscribe"]);
 /** They would end the transaction around them, or begin another. */
 const transactional = new Set(["multi", "exec", "discard", "watch", "unwatch", "quit", "reset"]);
@@ -66,20 +64,17 @@ function unescaped(part: string): Uint8Array {
  * @param body undefined = the method has none
  * @throws {RequestError} when there is none, or one has something other than words
  */
-export function readCommands(
+export async function readCommands(
   { path, query, database }: Url,
   body: Buffer | undefined,
   wantsStream: boolean,
-): Asked {
+): Promise<Asked> {
   const [first] = path;
   const name = first === undefined ? "" : nameOf(first);
   const isList = path.length === 1 && (name === "pipeline" || name === "multi-exec");
   if (body !== undefined && (first === undefined || isList)) {
-    const given = jsonOf(body);
-    if (!isList) return { form: "one", commands: [commandOf(given)], database };
-    if (!Array.isArray(given))
-      throw new RequestError("ERR the body must be a JSON array of commands");
-    const commands = given.map(commandOf);
+    const commands = await parseCommands(body, isList);
+    if (!isList) return { form: "one", commands, database };
     if (name === "multi-exec") for (const one of commands) demandPlain(one);
     return { form: name, commands, database };
   }
@@ -110,68 +105,26 @@ function nameOf(word: Word): string {
   return (typeof word === "string" ? word : Buffer.from(word).toString("latin1")).toLowerCase();
 }
 
-function jsonOf(body: Buffer): unknown {
-  try {
-    return JSON.parse(withNumbersAsText(body.toString("utf8")));
-  } catch {
-    throw new RequestError(
-      'ERR the body is not valid JSON; expected an array such as ["GET", "key"]',
-    );
-  }
-}
-
-function commandOf(given: unknown): readonly Word[] {
-  if (!Array.isArray(given) || given.length === 0) {
-    throw new RequestError('ERR a command must be a non-empty JSON array, such as ["GET", "key"]');
-  }
-  return given.map((word: unknown) => {
-    if (typeof word === "string") return word;
-    if (typeof word === "boolean") return String(word);
-    const what = word === null ? "null" : "an array or object";
-    throw new RequestError(
-      `ERR ${what} is not a valid command argument; send a string or a number`,
-    );
-  });
-}
-
-/** JSON with its numbers in quotes. As numbers, those above 2^53 would lose digits. */
-function withNumbersAsText(json: string): string {
-  let text = "";
-  for (let at = 0; at < json.length; ) {
-    const quote = json.indexOf('"', at);
-    const end = quote < 0 ? json.length : quote;
-    text += json.slice(at, end).replace(/-?\d[\d.eE+-]*/g, '"$&"');
-    at = quote < 0 ? end : endOfString(json, quote);
-    text += json.slice(end, at);
-  }
-  return text;
-}
-
-function endOfString(json: string, quote: number): number {
-  for (let at = quote + 1; ; ) {
-    const end = json.indexOf('"', at);
-    if (end < 0) return json.length;
-    let slashes = 0;
-    while (json[end - 1 - slashes] === "\\") slashes++;
-    if (slashes % 2 === 0) return end + 1;
-    at = end + 1;
-  }
-}
-
 /** Requests of Redis' protocol, one behind the other. */
 export function encodeCommands(commands: readonly (readonly Word[])[]): Buffer {
-  const parts: Uint8Array[] = [];
+  return Buffer.concat([...encodedParts(commands)]);
+}
+
+/** The same in parts that each take a few milliseconds at most. */
+export function* encodedParts(commands: readonly (readonly Word[])[]): Generator<Uint8Array> {
   let text = "";
   for (const words of commands) {
     text += `*${words.length}\r\n`;
     for (const word of words) {
       if (typeof word === "string") text += `$${Buffer.byteLength(word)}\r\n${word}\r\n`;
       else {
-        parts.push(Buffer.from(`${text}$${word.length}\r\n`), word);
+        yield Buffer.concat([Buffer.from(`${text}$${word.length}\r\n`), word]);
         text = "\r\n";
       }
+      if (text.length < partLength) continue;
+      yield Buffer.from(text);
+      text = "";
     }
   }
-  parts.push(Buffer.from(text));
-  return parts.length === 1 ? (parts[0] as Buffer) : Buffer.concat(parts);
+  yield Buffer.from(text);
 }

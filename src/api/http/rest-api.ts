@@ -2,7 +2,7 @@
 // them, so users, roles, rate limits and slots behave the same over both protocols.
 
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { setTimeout as delay } from "node:timers/promises";
+import { setTimeout as delay, setImmediate as nextTurn } from "node:timers/promises";
 import { CacheError } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
 import { CommandError } from "../../redis/types/args.js";
@@ -17,13 +17,13 @@ import type { RedisListener } from "../resp/listener.js";
 import { CommandAnswer } from "./command-answer.js";
 import {
   type Asked,
-  encodeCommands,
-  RequestError,
+  encodedParts,
   readCommands,
   readUrl,
   selectsIn,
   type Url,
 } from "./command-request.js";
+import { RequestError } from "./json-commands.js";
 
 export type RestApiOptions = {
   readonly redis: Pick<RedisListener, "open" | "database" | "memory" | "serves" | "isReadNearby">;
@@ -80,7 +80,9 @@ export class RestApi {
         return;
       }
       const isStream = /\btext\/event-stream\b/.test(request.headers.accept ?? "");
-      this.#run(request, response, caller, readCommands(url, body, isStream));
+      const asked = await readCommands(url, body, isStream);
+      const encoded = await encodedFor(asked);
+      if (!response.destroyed) this.#run(request, response, caller, { ...asked, encoded });
     } catch (error) {
       if (response.headersSent || response.destroyed) return;
       if (error instanceof RequestError || error instanceof CommandError)
@@ -157,7 +159,7 @@ export class RestApi {
     request: IncomingMessage,
     response: ServerResponse,
     caller: Caller,
-    { form, commands, database }: Asked,
+    { form, commands, database, encoded }: Asked & { readonly encoded: Buffer },
   ): void {
     const { redis, bounds } = this.#options;
     const selected = database === undefined ? undefined : this.#select(caller, database);
@@ -194,9 +196,16 @@ export class RestApi {
     const seen = headers["upstash-sync-token"];
     if (typeof seen === "string" && seen !== "")
       connection.past.remember(Buffer.from(seen, "base64url"));
-    const all = form === "multi-exec" ? [["MULTI"], ...commands, ["EXEC"]] : commands;
-    answer.emit("data", encodeCommands(all));
+    answer.emit("data", encoded);
   }
+}
+
+/** The commands in Redis' protocol. Other clients are served while many are encoded. */
+async function encodedFor({ form, commands }: Asked): Promise<Buffer> {
+  const all = form === "multi-exec" ? [["MULTI"], ...commands, ["EXEC"]] : commands;
+  const parts: Uint8Array[] = [];
+  for (const part of encodedParts(all)) if (parts.push(part) % 4 === 0) await nextTurn();
+  return Buffer.concat(parts);
 }
 
 /** @throws {RequestError} when the wanted format is none, or does not go with the rest */

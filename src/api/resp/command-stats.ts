@@ -3,7 +3,8 @@
 
 import type { Described } from "../../redis/commands/command.js";
 import { type Args, bytesOf, textOf } from "../../redis/types/args.js";
-import type { Reply } from "../../resp/reply.js";
+import { isError, type Reply } from "../../resp/reply.js";
+import type { Rejected, Rejections } from "./rejections.js";
 
 export type CommandCounts = { calls: number; us: number; rejected: number; failed: number };
 
@@ -12,6 +13,7 @@ export type Call = {
   readonly command: Described;
   readonly words: Args;
   readonly client: {
+    readonly kind: "cluster" | "proxy";
     readonly address: string;
     readonly name: string;
     may(action: "read", namespace: string): boolean;
@@ -55,6 +57,11 @@ export class CommandStats {
   /** Newest first. */
   slow: SlowEntry[] = [];
   #nextId = 0;
+  readonly #rejections: Pick<Rejections, "note">;
+
+  constructor(rejections: Pick<Rejections, "note">) {
+    this.#rejections = rejections;
+  }
 
   /** Whether commands that take no time to speak of must be timed, too. */
   get timesAll(): boolean {
@@ -72,6 +79,7 @@ export class CommandStats {
   failedPlain(name: "get" | "set", error: Reply): void {
     this.#countsOf(name).failed++;
     this.#noteError(error);
+    this.#noteRejection(error, { command: name });
   }
 
   #count(name: string): CommandCounts {
@@ -85,6 +93,13 @@ export class CommandStats {
   ended({ command, words, client, namespace: own, begunAt }: Call, reply: Reply | undefined): void {
     const counts = this.#count(callName(command, words));
     if (reply !== undefined && this.#noteError(reply)) counts.failed++;
+    // A rejected step of a transaction gives the same error to all its commands.
+    const error = command.name === "exec" && Array.isArray(reply) ? reply.find(isError) : reply;
+    if (error !== undefined && isError(error)) {
+      // Redis Cluster rejects keys of several slots, too.
+      const isUsual = client.kind === "cluster" && error.text.startsWith("CROSSSLOT");
+      if (!isUsual) this.#noteRejection(error, { command: command.name, namespace: own });
+    }
     // Waiting for others is not being slow.
     const mayBlock =
       command.name === "wait" || ("waitMs" in command && command.waitMs !== undefined);
@@ -103,6 +118,11 @@ export class CommandStats {
   rejected(command: Described | undefined, reply: Reply): void {
     if (command !== undefined) this.#countsOf(command.name).rejected++;
     this.#noteError(reply);
+    this.#noteRejection(reply, { command: command?.name });
+  }
+
+  #noteRejection(reply: Reply, request: Rejected): void {
+    if (isError(reply)) this.#rejections.note(reply, request);
   }
 
   reset(): void {
@@ -136,8 +156,8 @@ export class CommandStats {
 function errorTextOf(reply: Reply): string | undefined {
   if (typeof reply !== "object" || reply === null || !("kind" in reply)) return undefined;
   if (reply.kind === "error") return reply.text;
-  const isError = reply.kind === "encoded" && reply.bytes[0] === minus;
-  return isError ? textOf(reply.bytes.subarray(0, 40)) : undefined;
+  const isEncodedError = reply.kind === "encoded" && reply.bytes[0] === minus;
+  return isEncodedError ? textOf(reply.bytes.subarray(0, 40)) : undefined;
 }
 
 /** With its subcommand. Unknown ones never run, so there are only so many names. */

@@ -5,7 +5,9 @@ import { randomInt } from "node:crypto";
 import { createServer, type Server, type Socket } from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
 import type { NodeDriver } from "../../driver/node.js";
+import { denial } from "../../model/access.js";
 import { limits } from "../../model/limits.js";
+import { userIn } from "../../model/user.js";
 import { openFilesMax } from "../../platform/descriptor-watch.js";
 import type { OnSocket } from "../../platform/tls-listener.js";
 import type { Clock } from "../../ports/clock.js";
@@ -40,12 +42,14 @@ import { type Database, Databases } from "./databases.js";
 import { direct } from "./direct-socket.js";
 import { RespFastPath } from "./fast-path.js";
 import { Keyspace } from "./keyspace.js";
+import type { MaybeAsync } from "./maybe-async.js";
 import { awaitedKeys, NodeInfo } from "./node-info.js";
-import { type PeerRequest, Peers, type PeersOptions, type Published } from "./peers.js";
+import { type PeerRequest, Peers, type Published } from "./peers.js";
 import { ChangeFeed } from "./push/change-feed.js";
 import { Notifications } from "./push/notifications.js";
 import { PubSub } from "./push/pubsub.js";
 import { Tracking } from "./push/tracking.js";
+import { Rejections } from "./rejections.js";
 import { ScriptStore } from "./script-store.js";
 import { liveSettings, Settings } from "./settings.js";
 import type { Visitor, Wire } from "./wire.js";
@@ -83,6 +87,8 @@ const otherFiles = 2048;
 export class RedisListener {
   readonly #options: RedisListenerOptions;
   readonly #services: Services;
+  readonly #peers: Peers;
+  readonly #rejections: Rejections;
   readonly #clients = new Map<number, Connection>();
   readonly #clientsMax: number;
   readonly #servers: Server[] = [];
@@ -110,6 +116,8 @@ export class RedisListener {
     const files = openFilesMax() ?? Number.POSITIVE_INFINITY;
     const usable = Math.max(Math.floor(files / 2), files - otherFiles);
     this.#clientsMax = Math.min(limits.respClientsMax, usable);
+    this.#rejections = new Rejections({ ...options, metrics: options.node.options.ports.metrics });
+    this.#peers = this.#createPeers();
     this.#services = this.#createServices();
     guard.onAccessChange(() => {
       for (const client of this.#clients.values()) client.recheckAccess();
@@ -175,8 +183,14 @@ export class RedisListener {
   }
 
   /** For the console and `cachectl`, which inspect items, clients and the slow log. */
-  get services(): Pick<Services, "clients" | "data" | "databases" | "stats"> {
+  get services(): Pick<Services, "clients" | "data" | "databases" | "pubsub" | "stats"> {
     return this.#services;
+  }
+
+  /** The requests of the last hour that Redis may have served, by reason, on all nodes. */
+  async rejections(): Promise<Record<string, number>> {
+    const rows = await this.#peers.rows({ of: "rejection", names: [], viewer: undefined });
+    return Object.fromEntries(rows.map(({ name, count }) => [textOf(name), count]));
   }
 
   /** Whether there is a command of this name. */
@@ -230,17 +244,22 @@ export class RedisListener {
     return connection;
   }
 
-  #createPeers(
-    shared: Pick<PeersOptions, "self" | "calls" | "clock" | "map" | "clusterVersion">,
-  ): Peers {
-    const { node, advertised } = this.#options;
+  #createPeers(): Peers {
+    const { node, advertised, clock } = this.#options;
     return new Peers({
-      ...shared,
+      self: node.self,
+      calls: node.calls,
+      clock,
+      map: () => node.map(),
+      clusterVersion: () => node.state.clusterVersion,
       // A port that could not be bound is no place to send anyone to.
       address: () => (this.#open.has("cluster") ? advertised : ""),
       isConnected: (id) => node.options.ports.transport.factsOf(id) !== undefined,
       receive: (question) => this.#receive(question),
       rows: ({ of, names, viewer }) => {
+        if (of === "rejection") {
+          return this.#rejections.recent().map(([name, count]) => ({ name: bytesOf(name), count }));
+        }
         if (of !== "client") return this.#services.pubsub.rows(of, names, viewer);
         const visible = [...this.#clients.values()].filter((one) => isVisible(one, viewer));
         return visible.map((one) => ({ name: bytesOf(lineOf(one)), count: 1 }));
@@ -255,7 +274,7 @@ export class RedisListener {
     const map = () => node.map();
     const clusterVersion = () => node.state.clusterVersion;
     const shared = { self, calls, clock, map, clusterVersion };
-    const peers = this.#createPeers(shared);
+    const peers = this.#peers;
     node.onTick((now) => peers.tick(now));
     const isServed = (id: number): boolean => {
       const shard = map().shards[id];
@@ -267,11 +286,18 @@ export class RedisListener {
       { map, slots },
       (hearing) => new ChangeFeed({ ...shared, subscriptions, ...hearing }),
     );
-    const pubsub = new PubSub(peers);
+    const pubsub = new PubSub(peers, (name, namespace) => {
+      const user = userIn(node.state.users, name);
+      return (
+        user !== undefined &&
+        denial({ kind: "user", name, grants: user.grants }, "read", namespace) === undefined
+      );
+    });
+    node.onTick((now) => pubsub.remote.tick(now));
     const databases = new Databases({ node, admin, clock });
     const notifications = new Notifications({ databases, slots, pubsub });
     node.options.engine.listen(notifications);
-    const stats = new CommandStats();
+    const stats = new CommandStats(this.#rejections);
     const data = new Data({
       notifications,
       ...shared,
@@ -311,7 +337,7 @@ export class RedisListener {
   }
 
   /** Carries out what another node's door asks for. */
-  #receive(question: PeerRequest): number {
+  #receive(question: PeerRequest): MaybeAsync<number> {
     const { pubsub, scripts } = this.#services;
     switch (question.kind) {
       case "address":
@@ -324,8 +350,11 @@ export class RedisListener {
         return pubsub.deliver(
           question.messages.map((one) => this.#withNamespace({ ...one, isSharded: false })),
         );
+      case "subscribers":
+        pubsub.remote.receive(question);
+        return 0;
       case "script":
-        scripts.keep(question.source);
+        scripts.pin(question.source);
         return 0;
       case "forget-scripts":
         scripts.forget();

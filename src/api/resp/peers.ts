@@ -22,6 +22,8 @@ import type { ShardMap } from "../../model/shard-map.js";
 import type { Clock } from "../../ports/clock.js";
 import { textOf } from "../../redis/types/args.js";
 import { askNodes } from "../../service/admin/ask-nodes.js";
+import { andThen, type MaybeAsync } from "./maybe-async.js";
+import { countsUpdate, type RemoteSubscribersOptions } from "./push/remote-subscribers.js";
 
 /** A message for subscribers. */
 export type Published = {
@@ -58,6 +60,8 @@ const question = union({
       struct({ namespace: optional(text()), channel: bytes, message: bytes, isSharded: flag }),
     ),
   }),
+  /** These are my subscribers. Since cluster version 4. */
+  subscribers: countsUpdate,
 });
 export type PeerRequest = ValueOf<typeof question>;
 const peerRequest = message(question);
@@ -70,9 +74,9 @@ const peerResponse = message(
   }),
 );
 
-/** What the clients of a node follow, or the clients themselves. */
+/** What the clients of a node follow, the clients themselves, or (version 4) their rejections. */
 const rowsFields = struct({
-  of: word(["channel", "pattern", "shard", "client"]),
+  of: word(["channel", "pattern", "shard", "client", "rejection"]),
   /** Empty = all. */
   names: list(bytes),
   /** Only connections that this user may see count; absent = all. */
@@ -95,7 +99,7 @@ export type PeersOptions = {
   /** Whether there is a connection to another node. */
   readonly isConnected: (node: NodeId) => boolean;
   /** Carries out what another node asks for; returns the number of receivers. */
-  readonly receive: (question: PeerRequest) => number;
+  readonly receive: (question: PeerRequest) => MaybeAsync<number>;
   readonly rows: (question: RowsQuestion) => PeerRows;
 };
 
@@ -143,7 +147,9 @@ export class Peers {
     });
     options.calls.serve("door", ({ payload, reply }) => {
       const asked = peerRequest.decode(payload);
-      reply(peerResponse.encode({ address: address(), receivers: receive(asked) }));
+      void andThen(receive(asked), (receivers) => {
+        reply(peerResponse.encode({ address: address(), receivers }));
+      });
     });
   }
 
@@ -203,6 +209,29 @@ export class Peers {
     return this.tell(isOne ? { kind: "publish", ...only } : { kind: "publish-all", messages });
   }
 
+  /** The means to send this node's subscriber counts to the others. */
+  forSubscriberCounts(): Omit<RemoteSubscribersOptions, "names" | "counts"> {
+    const { self, map, calls, clock, clusterVersion, isConnected } = this.#options;
+    return {
+      self,
+      map,
+      reachable: () => (clusterVersion() < accessVersion ? [] : this.#others().filter(isConnected)),
+      send: (to, update) =>
+        new Promise((resolve) => {
+          const payload = peerRequest.encode({ kind: "subscribers", ...update });
+          const deadline = after(clock.now(), answerMs);
+          const asked = {
+            to,
+            method: "door",
+            payload,
+            deadline,
+            decode: peerResponse.decode,
+          } as const;
+          calls.call(asked, ({ kind }) => resolve(kind === "answered"));
+        }),
+    };
+  }
+
   /** Tells all other nodes. Resolves with the number of receivers there. */
   tell(what: PeerRequest): Promise<number> {
     const others = this.#others();
@@ -219,8 +248,9 @@ export class Peers {
   async rows(question: RowsQuestion): Promise<PeerRows> {
     const { calls, clock, clusterVersion, rows } = this.#options;
     const all = [...rows(question)];
+    const needed = question.of === "rejection" ? accessVersion : rowsVersion;
     const others = this.#others().filter((node) => !this.#silent.has(node));
-    if (others.length > 0 && clusterVersion() >= rowsVersion) {
+    if (others.length > 0 && clusterVersion() >= needed) {
       const isFiltered = clusterVersion() >= accessVersion;
       const asked = {
         method: isFiltered ? "door-rows-4" : "door-rows",

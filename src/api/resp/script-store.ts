@@ -5,51 +5,20 @@ import { createHash } from "node:crypto";
 import { checkScript } from "../../redis/lua/run-script.js";
 import type { Peers } from "./peers.js";
 
-/** Scripts that a node keeps, and their bytes together. The least recently used go first. */
-const scriptsMax = 1024;
-const bytesMax = 16 * 1024 * 1024;
-
-export class ScriptStore {
-  readonly #peers: Pick<Peers, "tell">;
+/** Scripts by their digest. The least recently used go first. */
+class ScriptCache {
   readonly #scripts = new Map<string, Uint8Array>();
+  readonly #max: { readonly count: number; readonly bytes: number };
   #bytes = 0;
 
-  constructor(peers: Pick<Peers, "tell">) {
-    this.#peers = peers;
+  constructor(max: { readonly count: number; readonly bytes: number }) {
+    this.#max = max;
   }
 
   get size(): number {
     return this.#scripts.size;
   }
 
-  /** Keeps a script here; returns its hash. */
-  keep(source: Uint8Array): string {
-    const sha = createHash("sha1").update(source).digest("hex");
-    if (this.get(sha) !== undefined) return sha;
-    this.#scripts.set(sha, source.slice());
-    this.#bytes += source.length;
-    for (const [oldest, { length }] of this.#scripts) {
-      if (this.#scripts.size <= scriptsMax && this.#bytes <= bytesMax) break;
-      this.#scripts.delete(oldest);
-      this.#bytes -= length;
-    }
-    return sha;
-  }
-
-  /** Keeps a script on all nodes. @throws {CommandError} when it is no Lua */
-  async load(source: Uint8Array): Promise<string> {
-    const sha = this.keep(source);
-    try {
-      checkScript(source, sha);
-    } catch (error) {
-      if (this.#scripts.delete(sha)) this.#bytes -= source.length;
-      throw error;
-    }
-    await this.#peers.tell({ kind: "script", source });
-    return sha;
-  }
-
-  /** @param sha in lower case */
   get(sha: string): Uint8Array | undefined {
     const source = this.#scripts.get(sha);
     if (source === undefined) return undefined;
@@ -58,9 +27,75 @@ export class ScriptStore {
     return source;
   }
 
-  forget(): void {
+  add(sha: string, source: Uint8Array): void {
+    this.delete(sha);
+    this.#scripts.set(sha, source.slice());
+    this.#bytes += source.length;
+    for (const oldest of this.#scripts.keys()) {
+      if (this.#scripts.size <= this.#max.count && this.#bytes <= this.#max.bytes) break;
+      this.delete(oldest);
+    }
+  }
+
+  delete(sha: string): void {
+    this.#bytes -= this.#scripts.get(sha)?.length ?? 0;
+    this.#scripts.delete(sha);
+  }
+
+  clear(): void {
     this.#scripts.clear();
     this.#bytes = 0;
+  }
+}
+
+const mib = 1024 * 1024;
+const digestOf = (source: Uint8Array): string => createHash("sha1").update(source).digest("hex");
+
+export class ScriptStore {
+  readonly #peers: Pick<Peers, "tell">;
+  /** Kept apart, since clients that load a script at their start do not expect to lose it. */
+  readonly #loaded = new ScriptCache({ count: 65_536, bytes: 32 * mib });
+  readonly #evaluated = new ScriptCache({ count: 1024, bytes: 16 * mib });
+
+  constructor(peers: Pick<Peers, "tell">) {
+    this.#peers = peers;
+  }
+
+  get size(): number {
+    return this.#loaded.size + this.#evaluated.size;
+  }
+
+  /** Keeps the script of an EVAL here; returns its digest. */
+  keep(source: Uint8Array): string {
+    const sha = digestOf(source);
+    if (this.get(sha) === undefined) this.#evaluated.add(sha, source);
+    return sha;
+  }
+
+  /** Keeps the script of a SCRIPT LOAD here. */
+  pin(source: Uint8Array): void {
+    const sha = digestOf(source);
+    this.#evaluated.delete(sha);
+    this.#loaded.add(sha, source);
+  }
+
+  /** Keeps a script on all nodes. @throws {CommandError} when it is no Lua */
+  async load(source: Uint8Array): Promise<string> {
+    const sha = digestOf(source);
+    checkScript(source, sha);
+    this.pin(source);
+    await this.#peers.tell({ kind: "script", source });
+    return sha;
+  }
+
+  /** @param sha in lower case */
+  get(sha: string): Uint8Array | undefined {
+    return this.#loaded.get(sha) ?? this.#evaluated.get(sha);
+  }
+
+  forget(): void {
+    this.#loaded.clear();
+    this.#evaluated.clear();
   }
 
   async forgetEverywhere(): Promise<void> {

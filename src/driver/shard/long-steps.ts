@@ -1,10 +1,12 @@
-// Schedules the long operations of a node (PROTOCOL §16). One runs at a time, in the background;
-// writes to the keys that it has read wait for it. These locks only ensure progress: read-set.ts
-// ensures atomicity, so tag invalidations and eviction never have to wait.
+// Schedules the long operations of a node (PROTOCOL §16). One that may write and one that only reads
+// run at a time, in the background; writes to the keys that they have read wait for them. These
+// locks only ensure progress: read-set.ts ensures atomicity, so tag invalidations and eviction never
+// have to wait. An operation that only reads never waits for a lock, so there is no deadlock.
 //
-//   queued → running → committed
-//      │        ├────→ restarted, if something that it read has changed
-//      └────────┴────→ rejected, at its deadline or when the primary changes
+//   queued → running → committing → committed
+//      │      │ ↑          │
+//      │      │ └──────────┘ something that it read has changed; it keeps its locks
+//      └──────┴→ rejected, at its deadline or when the primary changes
 
 import { emptyBytes } from "../../base/bytes.js";
 import { after, type Instant } from "../../base/time.js";
@@ -23,7 +25,12 @@ import {
 import { needsTime } from "../../model/long-steps/signals.js";
 import { defaultNamespaceConfig } from "../../model/namespace-config.js";
 import type { MutationRequest, ShardStore } from "../../model/shard-store.js";
-import { payloadBytes, type StepProgram } from "../../model/step.js";
+import {
+  payloadBytes,
+  type StepItems,
+  type StepPayload,
+  type StepProgram,
+} from "../../model/step.js";
 import { WaitQueue } from "../../model/wait-queue.js";
 import type { Clock } from "../../ports/clock.js";
 import type { StepRunner } from "../../ports/step-runner.js";
@@ -55,7 +62,25 @@ type Waiting<Request = MutationRequest> = {
   readonly until: Instant;
 };
 
-type Running = Waiting<StepRequest> & { readonly reads: ReadSet; readonly run: { cancel(): void } };
+/** An operation from its start until its commit has taken effect, or it has failed. */
+type Running = Waiting<StepRequest> & {
+  /** One for each attempt, the latest last. All their keys are locked. */
+  readonly attempts: ReadSet[];
+  /** undefined = it is committing, and the shard is responsible for its response. */
+  run: { cancel(): void } | undefined;
+  /** Identifies the request that commits it. */
+  program: StepProgram | undefined;
+  /** Whether it blocks a write that another operation has blocked before. */
+  starvesWrite: boolean;
+};
+
+type Lane = { readonly queued: WaitQueue<Waiting<StepRequest>>; running: Running | undefined };
+
+const bytesOf = ({ request }: Waiting): number => valueBytesOf(request);
+const newLane = (): Lane => ({
+  queued: new WaitQueue<Waiting<StepRequest>>(bytesOf),
+  running: undefined,
+});
 
 /** The time that a request must have left to be accepted as a long operation. */
 const startMsMin = limits.longDeadlineMs / 10;
@@ -70,9 +95,12 @@ export class LongSteps {
   /** Grows whenever a request is accepted without taking effect at once. */
   begun = 0;
   readonly #options: LongStepsOptions;
-  readonly #queued = new WaitQueue<Waiting<StepRequest>>(({ request }) => valueBytesOf(request));
-  readonly #blocked = new WaitQueue<Waiting>(({ request }) => valueBytesOf(request));
-  #running: Running | undefined;
+  readonly #reads = newLane();
+  readonly #writes = newLane();
+  readonly #lanes = [this.#reads, this.#writes];
+  /** By the operation that they wait for. */
+  readonly #blocked = new WaitQueue<Waiting, Running>(bytesOf);
+  readonly #wereBlocked = new WeakSet<MutationRequest>();
   #timer: Timer | undefined;
 
   constructor(options: LongStepsOptions) {
@@ -81,13 +109,15 @@ export class LongSteps {
 
   /** Whether some keys of this store may be locked. */
   isRunningOn(store: ShardStore): boolean {
-    return this.#running?.primary.store === store;
+    return (
+      this.#writes.running?.primary.store === store || this.#reads.running?.primary.store === store
+    );
   }
 
   /** Accepts a step that has exceeded its slice. */
   add(primary: Primary, request: StepRequest, call: ShardCall): true {
     if (deadlineOf(call) - call.now < startMsMin) return refuse(call, needsTime());
-    this.#enqueue(this.#queued, primary, request, call);
+    this.#enqueue(this.#laneOf(request).queued, undefined, { primary, request, call });
     this.#advanceSoon();
     return true;
   }
@@ -99,19 +129,22 @@ export class LongSteps {
     records: readonly DataRecord[],
     call: ShardCall,
   ): boolean {
-    const running = this.#running;
-    if (running?.primary !== primary || running.request.namespace !== request.namespace)
-      return false;
+    if (this.#writes.running === undefined && this.#reads.running === undefined) return false;
     if (request.kind === "invalidate" || request.kind === "fill") return false;
-    // A delete may be an invalidation, so it waits only for an operation that is starving.
-    if (request.kind === "delete" && running.call.restarts === undefined) return false;
-    const isLocked = records
-      .flatMap(recordsIn)
-      .some(
-        (record) => record.kind !== "evict" && "key" in record && running.reads.has(record.key),
-      );
-    if (isLocked) this.#enqueue(this.#blocked, primary, request, call);
-    return isLocked;
+    const program = request.kind === "step" ? request.program : undefined;
+    let committed: Running | undefined;
+    for (const { running } of this.#lanes) {
+      if (running?.primary !== primary || running.request.namespace !== request.namespace) continue;
+      if (program !== undefined && program === running.program) committed = running;
+      else if (locks(running, request, records)) {
+        running.starvesWrite ||= this.#wereBlocked.has(request);
+        this.#wereBlocked.add(request);
+        this.#enqueue(this.#blocked, running, { primary, request, call });
+        return true;
+      }
+    }
+    if (committed !== undefined) this.#end(committed);
+    return false;
   }
 
   /** Rejects all requests of a replica whose epoch has ended: it may no longer own their slots. */
@@ -130,15 +163,23 @@ export class LongSteps {
     );
   }
 
-  #enqueue<Request>(
-    queue: WaitQueue<Waiting<Request>>,
-    primary: Primary,
-    request: Request,
-    call: ShardCall,
+  #laneOf({ isRead }: StepRequest): Lane {
+    return isRead ? this.#reads : this.#writes;
+  }
+
+  #isRunning(running: Running): boolean {
+    return this.#laneOf(running.request).running === running;
+  }
+
+  #enqueue<Request, Key>(
+    queue: WaitQueue<Waiting<Request>, Key>,
+    key: Key,
+    { primary, request, call }: Omit<Waiting<Request>, "until">,
   ): void {
     const until = after(call.now, (deadlineOf(call) - call.now) * waitShare);
     this.begun++;
-    if (queue.add({ primary, request, call, until })) this.#watchDeadlines();
+    call.onLong?.();
+    if (queue.add({ primary, request, call, until }, key)) this.#watchDeadlines();
     else refuse(call, overloaded());
   }
 
@@ -147,97 +188,105 @@ export class LongSteps {
       this.#timer = undefined;
       const now = this.#options.clock.now();
       this.#reject(({ until, call }) => until <= now || call.isWanted?.() === false, needsTime);
-      const waiting = this.#queued.length + this.#blocked.length;
-      if (waiting > 0 || this.#running !== undefined) this.#watchDeadlines();
+      const isBusy = ({ queued, running }: Lane) => queued.length > 0 || running !== undefined;
+      if (this.#blocked.length > 0 || this.#lanes.some(isBusy)) this.#watchDeadlines();
     });
   }
 
   #reject(isOver: (one: Waiting) => boolean, error: () => CacheError): void {
-    const over: Waiting[] = [...this.#queued.take(isOver), ...this.#blocked.take(isOver)];
-    if (this.#running !== undefined && isOver(this.#running)) {
-      this.#running.run.cancel();
-      over.push(this.#running);
-      this.#running = undefined;
-      this.#advanceSoon();
+    const over = this.#blocked.take(isOver);
+    for (const { queued, running } of this.#lanes) {
+      over.push(...queued.take(isOver));
+      if (running === undefined || !isOver(running)) continue;
+      if (running.run !== undefined) over.push(running);
+      running.run?.cancel();
+      this.#end(running);
     }
     for (const { call } of over) refuse(call, error());
+  }
+
+  /** Releases the operation's locks and its lane. */
+  #end(running: Running): void {
+    if (!this.#isRunning(running)) return;
+    this.#laneOf(running.request).running = undefined;
+    this.#advanceSoon();
   }
 
   #advanceSoon(): void {
     this.#options.timers.after(0, () => this.#advance());
   }
 
-  /** Resumes all blocked writes before the next operation can lock their keys again. */
+  /** Resumes blocked writes before the next operation can lock their keys again. */
   #advance(): void {
-    if (this.#running !== undefined) return;
-    for (const { primary, request, call } of this.#blocked.take(undefined, resumedAtOnce)) {
-      this.#execute(primary, request, call);
-    }
-    if (this.#blocked.length > 0) this.#advanceSoon();
-    else for (const next of this.#queued.take(undefined, 1)) this.#start(next);
-  }
-
-  #start(waiting: Waiting<StepRequest>): void {
-    const { primary, request } = waiting;
-    const startedAt = primary.replica.shardTime(this.#options.clock.now());
-    const job = inspect(
-      waiting,
-      startedAt,
-      (payload, { key, hasWaited, now, last, namespace: stored }) => {
-        const call = payloadBytes(payload);
-        const namespace = {
-          name: stored.name,
-          config: { ...defaultNamespaceConfig, ...stored.config },
-        };
-        return longJob.encode({
-          call,
-          key,
-          isRead: request.isRead,
-          hasWaited,
-          now,
-          last,
-          namespace,
-        });
-      },
-    );
-    if (job instanceof CacheError) {
-      refuse(waiting.call, job);
+    const resumed = this.#blocked.take(undefined, resumedAtOnce, (by) => !this.#isRunning(by));
+    for (const { primary, request, call } of resumed) this.#execute(primary, request, call);
+    if (resumed.length === resumedAtOnce) {
       this.#advanceSoon();
       return;
     }
+    // Otherwise the two lanes could take turns at blocking one write.
+    if (this.#lanes.some(({ running }) => running?.starvesWrite)) return;
+    for (const lane of this.#lanes) {
+      const [next] = lane.running === undefined ? lane.queued.take(undefined, 1) : [];
+      if (next === undefined) continue;
+      lane.running = {
+        ...next,
+        attempts: [],
+        run: undefined,
+        program: undefined,
+        starvesWrite: false,
+      };
+      this.#attempt(lane.running);
+    }
+  }
+
+  #attempt(running: Running): void {
+    const { primary, request, call } = running;
+    const startedAt = primary.replica.shardTime(this.#options.clock.now());
+    const job = inspect(running, startedAt, (payload, items) => jobOf(request, payload, items));
+    if (job instanceof CacheError) {
+      this.#end(running);
+      refuse(call, job);
+      return;
+    }
     const reads = new ReadSet();
-    const run = this.#options.stepRunner.start({
+    running.attempts.push(reads);
+    running.run = this.#options.stepRunner.start({
       job,
       fetch: (asked) => {
-        const found = inspect(waiting, startedAt, (_call, items) => reads.serve(asked, items));
+        const found = inspect(running, startedAt, (_call, items) => reads.serve(asked, items));
         if (!(found instanceof CacheError)) return found;
         return fetchResponse.encode([{ kind: "error", code: found.code, message: found.message }]);
       },
-      done: (outcome) => {
-        this.#running = undefined;
+      done: (bytes) => {
+        running.run = undefined;
         this.#commit(
-          waiting,
+          running,
           reads,
-          outcome instanceof Error ? failure(outcome) : longOutcome.decode(outcome),
+          bytes instanceof Error ? failure(bytes) : longOutcome.decode(bytes),
         );
-        this.#advance();
       },
     });
-    this.#running = { ...waiting, reads, run };
   }
 
-  #commit(
-    { primary, request, call }: Waiting<StepRequest>,
-    reads: ReadSet,
-    outcome: LongOutcome,
-  ): void {
-    const { restarts = 0 } = call;
+  /** A commit may have to wait for eviction or for a long read, and keeps its locks meanwhile. */
+  #commit(running: Running, reads: ReadSet, outcome: LongOutcome): void {
+    const { primary, request, call, attempts } = running;
     const respond = (executed: Executed): void => {
-      if (executed.ok || !reads.hasConflict || restarts === restartsMax) call.respond(executed);
-      else this.#execute(primary, request, { ...call, restarts: restarts + 1 });
+      const hasConflict = !executed.ok && reads.hasConflict && executed.error.outcome === "refused";
+      if (!hasConflict || attempts.length > restartsMax) {
+        this.#end(running);
+        call.respond(executed);
+      } else if (this.#isRunning(running)) {
+        // A key that has expired meanwhile cannot be set again, so it cannot fail this attempt, too.
+        this.#attempt(running);
+      } else this.#execute(primary, request, call);
     };
     const program: StepProgram = (_call, items) => reads.commit(outcome, items);
+    running.program = program;
     this.#execute(primary, { ...request, program }, { ...call, respond });
+    const hasWrites = outcome.kind === "done" && outcome.writes.length > 0;
+    if (!hasWrites && running.run === undefined) this.#end(running);
   }
 
   #execute(primary: Primary, request: DataRequest, call: ShardCall): void {
@@ -245,6 +294,40 @@ export class LongSteps {
     const isTaken = call.isWanted?.() !== false && primary.execute(request, later);
     if (!isTaken) refuse(call, primaryChanged());
   }
+}
+
+/** Whether a write has to wait for the operation. */
+function locks(
+  { attempts }: Running,
+  request: MutationRequest,
+  records: readonly DataRecord[],
+): boolean {
+  const [first] = attempts;
+  // A delete may be an invalidation, so it waits only for an operation that has had to restart.
+  if (request.kind === "delete" && attempts.length === 1) {
+    if (first?.hasScanned === true) first.hasConflict = true;
+    return false;
+  }
+  return records
+    .flatMap(recordsIn)
+    .some(
+      (one) => one.kind !== "evict" && "key" in one && attempts.some((reads) => reads.has(one.key)),
+    );
+}
+
+function jobOf({ isRead }: StepRequest, payload: StepPayload, items: StepItems): Uint8Array {
+  const { key, hasWaited, now, last } = items;
+  const { name, config } = items.namespace;
+  const namespace = { name, config: { ...defaultNamespaceConfig, ...config } };
+  return longJob.encode({
+    call: payloadBytes(payload),
+    key,
+    isRead,
+    hasWaited,
+    now,
+    last,
+    namespace,
+  });
 }
 
 function deadlineOf({ deadline, longDeadline }: ShardCall): Instant {

@@ -4,6 +4,7 @@
 
 import { byteText } from "../../base/bytes.js";
 import { CacheError } from "../../model/cache-error.js";
+import { withoutAlias } from "../../model/empty-key.js";
 import {
   type Fetch,
   type Fetched,
@@ -32,7 +33,7 @@ export class ReadSet {
   readonly #reads = new Map<string, Read>();
 
   has(key: Uint8Array): boolean {
-    return this.hasScanned || this.#reads.has(byteText(key));
+    return this.hasScanned || this.#reads.has(byteText(withoutAlias(key)));
   }
 
   /** Serves the first read, and as many others as fit. @throws {CacheError} on a conflict */
@@ -80,7 +81,8 @@ export class ReadSet {
    * @throws {CacheError} on a conflict, or with the operation's own error
    */
   commit(outcome: LongOutcome, items: StepItems): Uint8Array {
-    const writes = outcome.kind === "done" ? outcome.writes : [];
+    const all = outcome.kind === "done" ? outcome.writes : [];
+    const writes = all.filter((write) => !this.#hasLapsed(write, items));
     // ⚑ long-step-validates-reads
     this.#validate(writes, items);
     if (outcome.kind === "error") throw new CacheError(outcome.code, outcome.message);
@@ -95,6 +97,13 @@ export class ReadSet {
       items.expire(key, expiresAt === 0 ? "none" : Math.max(1, Math.floor(expiresAt - items.now)));
     }
     return outcome.result;
+  }
+
+  /** Whether a write only changes an item that has expired since, together with that change. */
+  #hasLapsed({ key, isDeleted, tags, expiresAt }: LongWrite, { now }: StepItems): boolean {
+    if (isDeleted || tags !== undefined || expiresAt !== undefined) return false;
+    const end = this.#reads.get(byteText(key))?.expiresAt ?? 0;
+    return end !== 0 && end <= now;
   }
 
   #validate(writes: readonly LongWrite[], items: StepItems): void {

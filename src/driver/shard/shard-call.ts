@@ -17,8 +17,8 @@ export type ShardCall = {
   readonly deadline: Instant;
   /** The deadline if the request is a long operation or waits for one; absent = the same. */
   readonly longDeadline?: Instant | undefined;
-  /** How often it was restarted as a long operation. */
-  readonly restarts?: number;
+  /** Called when `longDeadline` takes effect, so that retries get as much time. */
+  readonly onLong?: (() => void) | undefined;
   /** When it stops waiting for dead items to be freed; absent = it has not waited for that. */
   readonly reclaimedBy?: Instant;
   readonly now: Instant;

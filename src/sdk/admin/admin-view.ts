@@ -82,6 +82,8 @@ export type ClusterStatus = VersionView & {
   };
   /** Raft voters that cannot vote because their data directory was replaced. */
   readonly lostVotes: readonly string[];
+  /** Redis requests of the last hour that Redis itself may have served, by reason. */
+  readonly redisRejections?: Readonly<Record<string, number>>;
   /** The ids of the Raft voters. Older nodes report none. */
   readonly voters: readonly string[];
   /** The ids of the voters that do not respond. */
@@ -251,6 +253,9 @@ export function clusterStatusOf(reply: cache.v1.GetStatusResponse): ClusterStatu
     },
     answeredBy: reply.answeredBy,
     lostVotes: reply.lostVotes,
+    redisRejections: Object.fromEntries(
+      reply.redisRejections.map(({ reason, count }) => [reason, count]),
+    ),
     voters: reply.voters,
     silentVoters: reply.silentVoters,
     copies: reply.copies ?? null,

@@ -34,11 +34,9 @@ import { PrometheusMetrics } from "../../platform/prometheus-metrics.js";
 import { randomIdentity } from "../../platform/random-identity.js";
 import { releaseVersion } from "../../platform/release.js";
 import { Reload } from "../../platform/reload.js";
-import { StepThread } from "../../platform/step-thread.js";
 import { systemClock } from "../../platform/system-clock.js";
 import { timedLogStore } from "../../platform/timed-log-store.js";
 import { defaultRaftConfig, timingForLease } from "../../raft/config.js";
-import { usualSlice } from "../../redis/types/work.js";
 import type { CacheService } from "../../service/cache-service.js";
 import type { LinkProgress } from "../../service/link/link-progress.js";
 import { createNodeServices, type NodeServices } from "../../service/node-services.js";
@@ -47,7 +45,7 @@ import type { RequestMeter } from "../../service/traffic/request-meter.js";
 import { advertisedListener } from "../config/address.js";
 import type { NodeConfig } from "../config/node-config.js";
 import { guardOf, insecurityOf, openTls } from "../config/node-security.js";
-import { stepProgramFor, stepThreadProgram } from "../step-world.js";
+import { StepEngine } from "../step-world.js";
 import { adaptLeases } from "./adaptive-lease.js";
 import { ClusterGauges } from "./cluster-gauges.js";
 import { measureFlushes, measureLinks, measureNode } from "./node-gauges.js";
@@ -136,7 +134,11 @@ async function compose(
   const syncs = new Latencies();
   const disk = await diskOf(config, opened, syncs);
   const ports = { ...machinePorts, ...disk, transport, logger, metrics };
-  const node = new NodeDriver({ ...nodeOptions(config, opened, ports, onFatal), process });
+  const steps = new StepEngine(config.memoryBytes);
+  const node = new NodeDriver({
+    ...nodeOptions(config, opened, { ports, steps }, onFatal),
+    process,
+  });
   const services = createNodeServices<messages.v1.OriginWorker>(node, {
     pid: ownPid,
     splitAbove: config.splitAbove,
@@ -145,6 +147,7 @@ async function compose(
   const guard = guardOf(tls, node, { logger, metrics });
   const bounds = new RateLimiters(config.rates, systemClock);
   const redis = redisListener(config, services, { node, guard, bounds, tls, logger });
+  steps.subscribers = (audience) => redis.services.pubsub.subscribers(audience);
   const inspector = new ItemInspector({ ...services, data: redis.services.data });
   const grpc = new GrpcServer({
     context: { clock: systemClock, logger, guard, bounds },
@@ -153,7 +156,12 @@ async function compose(
     meter,
     plain: services.fastPathFor("session"),
     topology: topologyOf(node),
-    admin: { ...backend, inspector, reload: () => reload.run() },
+    admin: {
+      ...backend,
+      inspector,
+      rejections: () => redis.rejections(),
+      reload: () => reload.run(),
+    },
     origins,
     imports: { gate: data.imports, redis },
     relay: relayOf(node, config, tls?.material),
@@ -363,7 +371,10 @@ function endings(node: NodeDriver, stop: () => Promise<void>): Pick<RunningNode,
 function nodeOptions(
   config: NodeConfig,
   opened: OpenLogStore,
-  ports: Omit<NodeOptions["ports"], "stepRunner">,
+  {
+    ports,
+    steps,
+  }: { readonly ports: Omit<NodeOptions["ports"], "stepRunner">; readonly steps: StepEngine },
   onFatal: (reason: string) => void,
 ): NodeOptions {
   const self = { id: config.id, storeId: opened.storeId };
@@ -393,10 +404,10 @@ function nodeOptions(
     busyShare: busyShare(),
     engine: createCacheEngine({
       memory: memoryFor(config.memoryBytes),
-      steps: stepProgramFor({ slice: usualSlice }),
+      steps: steps.program,
     }),
     stored: opened.stored,
-    ports: { ...ports, stepRunner: new StepThread(stepThreadProgram, config.memoryBytes) },
+    ports: { ...ports, stepRunner: steps.runner },
     onFatal,
   };
 }

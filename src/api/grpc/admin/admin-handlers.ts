@@ -73,6 +73,7 @@ export type AdminBackend = {
 export type NodeBackend = AdminBackend & {
   readonly reload: () => ReloadReport;
   readonly inspector: ItemInspector;
+  readonly rejections: () => Promise<Readonly<Record<string, number>>>;
 };
 
 export function adminHandlers(
@@ -101,7 +102,7 @@ export function adminHandlers(
   };
 }
 
-function readHandlers(context: CallContext, backend: AdminBackend): UntypedServiceImplementation {
+function readHandlers(context: CallContext, backend: NodeBackend): UntypedServiceImplementation {
   const { admin, cluster, self } = backend;
   /** Reads the present control state; without a leader, the last one that this node knows. */
   function read<Request, Response>(
@@ -120,9 +121,19 @@ function readHandlers(context: CallContext, backend: AdminBackend): UntypedServi
     });
   }
   return {
-    getStatus: unary<unknown, cache.v1.GetStatusResponse.$Properties>(context, (_1, _2, reply) =>
-      admin.status((status) => reply.ok(statusMessage(status, self, cluster.versionStatus()))),
-    ),
+    getStatus: unary<unknown, cache.v1.GetStatusResponse.$Properties>(context, (_1, _2, reply) => {
+      const rejections = backend.rejections();
+      admin.status((status) => {
+        const message = statusMessage(status, self, cluster.versionStatus());
+        void rejections.then((counts) => {
+          const redisRejections = Object.entries(counts).map(([reason, count]) => ({
+            reason,
+            count,
+          }));
+          reply.ok({ ...message, redisRejections });
+        });
+      });
+    }),
     listNodes: unary<unknown, cache.v1.ListNodesResponse.$Properties>(context, (_1, _2, reply) =>
       admin.status((status) => {
         reply.ok({ nodes: nodeStatuses(status), asOf: asOfMessage(status.asOf, self) });

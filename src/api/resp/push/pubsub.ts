@@ -1,13 +1,22 @@
 // Redis Pub/Sub: this node's subscriptions, and message delivery to subscribers on all nodes.
 // Delivery is best effort, as in Redis: messages are not stored.
 
+import { pooledCopy } from "../../../base/byte-pool.js";
 import { matchesGlob } from "../../../model/glob.js";
+import type { Audience } from "../../../redis/executor.js";
 import { bytesOf, textOf } from "../../../redis/types/args.js";
 import type { Reply } from "../../../resp/reply.js";
 import type { PeerRows, Peers, Published, Viewer } from "../peers.js";
+import { Deliveries, type Delivery } from "./deliveries.js";
+import { PatternIndex } from "./pattern-index.js";
+import {
+  type ChannelKind,
+  type Counts,
+  channelKinds,
+  RemoteSubscribers,
+} from "./remote-subscribers.js";
 
-/** Channels, patterns and sharded channels are apart from each other. */
-export type ChannelKind = "channel" | "pattern" | "shard";
+export type { ChannelKind };
 
 /** A client's subscriptions, by kind. Names as in {@link textOf}. */
 export type Followed = { readonly [Kind in ChannelKind]: Set<string> };
@@ -17,6 +26,7 @@ const nameBytes = 200;
 
 export type Subscriber = {
   readonly followed: Followed;
+  readonly caller: { readonly name: string | undefined } | undefined;
   /** Bytes of the names, with what it costs to keep them. */
   followedBytes: number;
   push(message: Reply): void;
@@ -28,16 +38,30 @@ export function nothingFollowed(): Followed {
   return { channel: new Set(), pattern: new Set(), shard: new Set() };
 }
 
+/** Estimated microseconds for testing a pattern, and for writing a message to a socket. */
+const matchMicros = 0.5;
+const pushMicros = (bytes: number): number => 20 + bytes / 500;
+
 export class PubSub {
-  readonly #peers: Pick<Peers, "publish" | "rows">;
-  readonly #followers: { readonly [Kind in ChannelKind]: Map<string, Set<Subscriber>> } = {
-    channel: new Map(),
-    pattern: new Map(),
-    shard: new Map(),
+  readonly remote: RemoteSubscribers;
+  readonly #peers: Peers;
+  readonly #mayRead: (user: string, namespace: string) => boolean;
+  readonly #deliveries = new Deliveries();
+  readonly #followers = {
+    channel: new Map<string, Set<Subscriber>>(),
+    pattern: new PatternIndex<Set<Subscriber>>(),
+    shard: new Map<string, Set<Subscriber>>(),
   };
 
-  constructor(peers: Pick<Peers, "publish" | "rows">) {
+  /** @param mayRead decides for the subscribers of other nodes */
+  constructor(peers: Peers, mayRead: (user: string, namespace: string) => boolean) {
     this.#peers = peers;
+    this.#mayRead = mayRead;
+    this.remote = new RemoteSubscribers({
+      ...peers.forSubscriberCounts(),
+      names: (kind) => this.#followers[kind].keys(),
+      counts: (kind, name) => countsByUser(this.#followers[kind].get(name) ?? []),
+    });
   }
 
   follow(subscriber: Subscriber, kind: ChannelKind, name: string): void {
@@ -46,6 +70,7 @@ export class PubSub {
     names.add(name);
     const followers = this.#followers[kind].get(name) ?? new Set();
     this.#followers[kind].set(name, followers.add(subscriber));
+    this.remote.changed(kind, name);
   }
 
   leave(subscriber: Subscriber, kind: ChannelKind, name: string): void {
@@ -54,18 +79,22 @@ export class PubSub {
     const followers = this.#followers[kind].get(name);
     followers?.delete(subscriber);
     if (followers?.size === 0) this.#followers[kind].delete(name);
+    if (wasThere) this.remote.changed(kind, name);
   }
 
   leaveAll(subscriber: Subscriber): void {
-    for (const kind of ["channel", "pattern", "shard"] as const) {
+    for (const kind of channelKinds) {
       for (const name of [...subscriber.followed[kind]]) this.leave(subscriber, kind, name);
     }
   }
 
   /** Sends messages to all nodes. Resolves with the number of subscribers that got them. */
   async publish(messages: readonly Published[]): Promise<number> {
-    const here = this.deliver(messages);
-    return here + (await this.#peers.publish(messages));
+    const [here, there] = await Promise.all([
+      this.deliver(messages),
+      this.#peers.publish(messages),
+    ]);
+    return here + there;
   }
 
   /** The same without waiting. A message that does not arrive is lost. */
@@ -73,31 +102,60 @@ export class PubSub {
     this.publish(messages).catch(() => undefined);
   }
 
-  /** Passes messages on to the subscribers here; returns their number. */
-  deliver(messages: readonly Published[]): number {
-    return messages.reduce((receivers, one) => receivers + this.#deliver(one), 0);
+  /** Passes messages on to the subscribers here. Resolves with their number. */
+  deliver(messages: readonly Published[]): Promise<number> {
+    const { channel: channels, pattern, shard } = this.#followers;
+    const mayBeHeard = ({ channel, isSharded }: Published): boolean =>
+      isSharded ? shard.has(textOf(channel)) : pattern.size > 0 || channels.has(textOf(channel));
+    let bytes = 0;
+    // The bytes may be borrowed, and the delivery may have to wait.
+    const kept = messages.filter(mayBeHeard).map((one) => {
+      bytes += nameBytes + one.channel.length + one.message.length;
+      return { ...one, channel: pooledCopy(one.channel), message: pooledCopy(one.message) };
+    });
+    if (kept.length === 0) return Promise.resolve(0);
+    return this.#deliveries.add(this.#delivery(kept), bytes);
   }
 
-  #deliver({ namespace, channel, message, isSharded }: Published): number {
-    const name = textOf(channel);
-    const mayHear = (one: Subscriber) => namespace === undefined || one.may("read", namespace);
+  *#delivery(messages: readonly Published[]): Delivery {
     let receivers = 0;
-    for (const one of this.#followers[isSharded ? "shard" : "channel"].get(name) ?? []) {
-      if (!mayHear(one)) continue;
-      one.push({ kind: "push", items: [isSharded ? "smessage" : "message", channel, message] });
-      receivers++;
-    }
-    if (isSharded) return receivers;
-    for (const [pattern, followers] of this.#followers.pattern) {
-      const glob = bytesOf(pattern);
-      if (!matchesGlob(glob, channel)) continue;
-      for (const one of followers) {
-        if (!mayHear(one)) continue;
-        one.push({ kind: "push", items: ["pmessage", glob, channel, message] });
-        receivers++;
+    for (const { namespace, channel, message, isSharded } of messages) {
+      const kind = isSharded ? "smessage" : "message";
+      for (const { glob, value: followers } of this.#candidates(channel, isSharded)) {
+        yield matchMicros;
+        if (glob !== undefined && !matchesGlob(glob, channel)) continue;
+        const items = glob ? ["pmessage", glob, channel, message] : [kind, channel, message];
+        // A client that subscribes again during the delivery must not get the message twice.
+        for (const one of [...followers]) {
+          if (!followers.has(one) || !mayHear(one, namespace)) continue;
+          one.push({ kind: "push", items });
+          receivers++;
+          yield pushMicros(message.length);
+        }
       }
     }
     return receivers;
+  }
+
+  /** The subscribers of a channel, and those of the patterns that may match it. */
+  *#candidates(
+    channel: Uint8Array,
+    isSharded: boolean,
+  ): Generator<{ readonly glob?: Uint8Array; readonly value: ReadonlySet<Subscriber> }> {
+    const name = textOf(channel);
+    const value = this.#followers[isSharded ? "shard" : "channel"].get(name);
+    if (value !== undefined) yield { value };
+    if (!isSharded) yield* [...this.#followers.pattern.candidates(name)];
+  }
+
+  /** How many subscribers in the cluster a message would reach. Those of other nodes may lag. */
+  subscribers({ namespace, channel, isSharded }: Audience): number {
+    let count = this.remote.count(channel, isSharded, (user) => this.#mayRead(user, namespace));
+    for (const { glob, value: followers } of this.#candidates(channel, isSharded)) {
+      if (glob !== undefined && !matchesGlob(glob, channel)) continue;
+      for (const one of followers) if (mayHear(one, namespace)) count++;
+    }
+    return count;
   }
 
   /** How many names of a kind the subscribers here follow. */
@@ -135,4 +193,17 @@ export class PubSub {
   clients(viewer: Viewer | undefined): Promise<PeerRows> {
     return this.#peers.rows({ of: "client", names: [], viewer });
   }
+}
+
+function mayHear(subscriber: Subscriber, namespace: string | undefined): boolean {
+  return namespace === undefined || subscriber.may("read", namespace);
+}
+
+function countsByUser(subscribers: Iterable<Subscriber>): Counts {
+  const counts = new Map<string, number>();
+  for (const { caller } of subscribers) {
+    const user = caller?.name ?? "";
+    counts.set(user, (counts.get(user) ?? 0) + 1);
+  }
+  return Array.from(counts, ([user, count]) => ({ user, count }));
 }

@@ -1,0 +1,196 @@
+// Replicates each node's subscriber counts to the other nodes (cluster version 4). A script runs on
+// the primary of its keys and cannot wait for the network, yet its PUBLISH must say who listens.
+// Each peer has one update in flight. If that is lost, or either process is new, all is sent again.
+
+import {
+  bytes,
+  counter,
+  flag,
+  list,
+  struct,
+  text,
+  type ValueOf,
+  word,
+} from "../../../base/shape.js";
+import { type Instant, isSameBeat, longAgo } from "../../../base/time.js";
+import { matchesGlob } from "../../../model/glob.js";
+import type { NodeId } from "../../../model/ids.js";
+import type { ShardMap } from "../../../model/shard-map.js";
+import { bytesOf, textOf } from "../../../redis/types/args.js";
+import { PatternIndex } from "./pattern-index.js";
+
+export const channelKinds = ["channel", "pattern", "shard"] as const;
+/** Channels, patterns and sharded channels are apart from each other. */
+export type ChannelKind = (typeof channelKinds)[number];
+
+/** The subscribers of one name by their user; an empty user may read everything. */
+const counts = list(struct({ user: text(), count: counter() }));
+export type Counts = ValueOf<typeof counts>;
+
+export const countsUpdate = struct({
+  node: text<NodeId>(),
+  incarnation: counter(),
+  /** Whether all earlier updates are void. */
+  isFirst: flag,
+  rows: list(struct({ of: word(channelKinds), name: bytes, counts })),
+});
+export type CountsUpdate = ValueOf<typeof countsUpdate>;
+
+export type RemoteSubscribersOptions = {
+  readonly self: NodeId;
+  readonly map: () => ShardMap;
+  /** The nodes that can be sent an update now. */
+  readonly reachable: () => readonly NodeId[];
+  /** Resolves with whether the node has received it. */
+  readonly send: (to: NodeId, update: CountsUpdate) => Promise<boolean>;
+  readonly names: (kind: ChannelKind) => Iterable<string>;
+  readonly counts: (kind: ChannelKind, name: string) => Counts;
+};
+
+/** What one peer still lacks. */
+type Outgoing = {
+  /** The incarnations of both processes. */
+  readonly pair: string;
+  readonly changed: Record<ChannelKind, Set<string>>;
+  isFirst: boolean;
+  isInFlight: boolean;
+};
+
+type Table = {
+  readonly incarnation: number;
+  readonly channel: Map<string, Counts>;
+  readonly pattern: PatternIndex<Counts>;
+  readonly shard: Map<string, Counts>;
+  bytes: number;
+};
+
+/** What a name costs besides its characters. */
+const nameBytes = 200;
+const checkMs = 500;
+const updateBytesMax = 256 * 1024;
+/** Of one node's names. Further ones are not counted. */
+const tableBytesMax = 32 * 1024 * 1024;
+/** Longer names are not replicated. */
+const nameLengthMax = 64 * 1024;
+
+export class RemoteSubscribers {
+  readonly #options: RemoteSubscribersOptions;
+  readonly #outgoing = new Map<NodeId, Outgoing>();
+  readonly #tables = new Map<NodeId, Table>();
+  #checkedAt: Instant = longAgo;
+  #isScheduled = false;
+  #hasHadSubscribers = false;
+
+  constructor(options: RemoteSubscribersOptions) {
+    this.#options = options;
+  }
+
+  /** The subscribers of a name on this node have changed. */
+  changed(kind: ChannelKind, name: string): void {
+    this.#hasHadSubscribers = true;
+    for (const { changed } of this.#outgoing.values()) changed[kind].add(name);
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    process.nextTick(() => {
+      this.#isScheduled = false;
+      this.#send();
+    });
+  }
+
+  /** Notices new processes and lost updates. */
+  tick(now: Instant): void {
+    if (isSameBeat(this.#checkedAt, now, checkMs)) return;
+    this.#checkedAt = now;
+    this.#send();
+  }
+
+  #send(): void {
+    const { self, map, reachable, names } = this.#options;
+    if (!this.#hasHadSubscribers) return;
+    const { nodes } = map();
+    const incarnation = nodes.get(self)?.incarnation ?? 0;
+    const peers = new Set(reachable());
+    for (const node of this.#outgoing.keys()) if (!peers.has(node)) this.#outgoing.delete(node);
+    for (const node of peers) {
+      const pair = `${incarnation} ${nodes.get(node)?.incarnation}`;
+      let outgoing = this.#outgoing.get(node);
+      if (outgoing?.pair !== pair) {
+        const all = (kind: ChannelKind): Set<string> => new Set(names(kind));
+        const changed = { channel: all("channel"), pattern: all("pattern"), shard: all("shard") };
+        outgoing = { pair, changed, isFirst: true, isInFlight: false };
+        this.#outgoing.set(node, outgoing);
+      }
+      this.#sendTo(node, outgoing, incarnation);
+    }
+  }
+
+  #sendTo(node: NodeId, outgoing: Outgoing, incarnation: number): void {
+    if (outgoing.isInFlight || this.#outgoing.get(node) !== outgoing) return;
+    const { isFirst } = outgoing;
+    const rows = this.#takeRows(outgoing);
+    if (rows.length === 0 && !isFirst) return;
+    outgoing.isFirst = false;
+    outgoing.isInFlight = true;
+    const update = { node: this.#options.self, incarnation, isFirst, rows };
+    void this.#options.send(node, update).then((hasArrived) => {
+      outgoing.isInFlight = false;
+      if (hasArrived) this.#sendTo(node, outgoing, incarnation);
+      else this.#outgoing.delete(node);
+    });
+  }
+
+  #takeRows({ changed }: Outgoing): CountsUpdate["rows"] {
+    const rows: CountsUpdate["rows"][number][] = [];
+    let size = 0;
+    for (const of of channelKinds) {
+      for (const name of changed[of]) {
+        if (size > updateBytesMax) return rows;
+        changed[of].delete(name);
+        if (name.length > nameLengthMax) continue;
+        size += nameBytes + name.length;
+        rows.push({ of, name: bytesOf(name), counts: this.#options.counts(of, name) });
+      }
+    }
+    return rows;
+  }
+
+  receive({ node, incarnation, isFirst, rows }: CountsUpdate): void {
+    const { nodes } = this.#options.map();
+    for (const known of this.#tables.keys()) {
+      if (nodes.get(known)?.state === "GONE") this.#tables.delete(known);
+    }
+    let table = this.#tables.get(node);
+    if (table === undefined || isFirst) {
+      const names = { channel: new Map(), pattern: new PatternIndex<Counts>(), shard: new Map() };
+      table = { incarnation, bytes: 0, ...names };
+      this.#tables.set(node, table);
+    }
+    for (const row of rows) {
+      const name = textOf(row.name);
+      if (table[row.of].delete(name)) table.bytes -= nameBytes + name.length;
+      if (row.counts.length === 0 || table.bytes > tableBytesMax) continue;
+      table[row.of].set(name, row.counts);
+      table.bytes += nameBytes + name.length;
+    }
+  }
+
+  /** The subscribers of other nodes that a message would reach. */
+  count(channel: Uint8Array, isSharded: boolean, mayRead: (user: string) => boolean): number {
+    if (this.#tables.size === 0) return 0;
+    const { nodes } = this.#options.map();
+    const name = textOf(channel);
+    let sum = 0;
+    const add = (all: Counts = []): void => {
+      for (const { user, count } of all) if (user === "" || mayRead(user)) sum += count;
+    };
+    for (const node of this.#options.reachable()) {
+      const table = this.#tables.get(node);
+      if (table === undefined || table.incarnation < (nodes.get(node)?.incarnation ?? 0)) continue;
+      add(table[isSharded ? "shard" : "channel"].get(name));
+      for (const { glob, value } of isSharded ? [] : table.pattern.candidates(name)) {
+        if (matchesGlob(glob, channel)) add(value);
+      }
+    }
+    return sum;
+  }
+}

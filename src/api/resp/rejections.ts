@@ -1,0 +1,86 @@
+// Counts and logs the rejections that Redis would not have made (model/redis-rejections.ts).
+
+import type { RejectionReason } from "../../model/redis-rejections.js";
+import { rejectionRemedies } from "../../model/redis-rejections.js";
+import type { Clock } from "../../ports/clock.js";
+import type { Logger } from "../../ports/logger.js";
+import type { Metrics } from "../../ports/metrics.js";
+import type { ErrorReply } from "../../resp/reply.js";
+import type { Rejection } from "./data.js";
+
+export type RejectionsOptions = {
+  readonly clock: Pick<Clock, "now">;
+  readonly logger: Pick<Logger, "warn">;
+  readonly metrics: Pick<Metrics, "count">;
+};
+
+/** The request, as far as it is known. */
+export type Rejected = {
+  readonly command?: string | undefined;
+  readonly namespace?: string | undefined;
+};
+
+const minuteMs = 60_000;
+const minutesKept = 60;
+
+export class Rejections {
+  readonly #options: RejectionsOptions;
+  /** Counts by reason and minute, oldest first. */
+  readonly #counts = new Map<RejectionReason, Map<number, number>>();
+
+  constructor(options: RejectionsOptions) {
+    this.#options = options;
+  }
+
+  /** Ignores errors that Redis also returns. Logs the first of each reason and minute. */
+  note(error: ErrorReply, request: Rejected): void {
+    const reason = reasonOf(error);
+    if (reason === undefined) return;
+    const { logger, metrics } = this.#options;
+    metrics.count("holdfast_redis_rejections_total", 1, { reason });
+    const minutes = this.#counts.get(reason) ?? new Map<number, number>();
+    const minute = this.#minute();
+    const earlier = minutes.get(minute) ?? 0;
+    this.#counts.set(reason, minutes.set(minute, earlier + 1));
+    if (earlier > 0) return;
+    for (const old of minutes.keys()) if (old <= minute - minutesKept) minutes.delete(old);
+    logger.warn("rejected a request that Redis may have served", {
+      reason,
+      command: request.command ?? "",
+      namespace: request.namespace ?? "",
+      // Arguments may be secret.
+      error: error.text.split(", with args", 1)[0]?.slice(0, 256) ?? "",
+      remedy: rejectionRemedies[reason],
+    });
+  }
+
+  /** The counts of the last hour that are above 0. */
+  recent(): [RejectionReason, number][] {
+    const from = this.#minute() - minutesKept;
+    return [...this.#counts].flatMap(([reason, minutes]): [RejectionReason, number][] => {
+      let sum = 0;
+      for (const [minute, count] of minutes) if (minute > from) sum += count;
+      return sum === 0 ? [] : [[reason, sum]];
+    });
+  }
+
+  #minute(): number {
+    return Math.floor(this.#options.clock.now() / minuteMs);
+  }
+}
+
+/** Errors of the listener itself have no code. */
+function reasonOf({ text, code }: ErrorReply & Partial<Rejection>): RejectionReason | undefined {
+  if (text.startsWith("CROSSSLOT")) return "cross_slot";
+  if (code === "ITEM_TOO_LARGE" || code === "KEY_TOO_LARGE") return "limit";
+  if (code === "OVERLOADED") return text.includes("long operation") ? "timeout" : undefined;
+  if (code === "INVALID_ARGUMENT") {
+    if (text.includes("one_slot=true")) return "cross_slot";
+    return /exceed|more than|up to/.test(text) ? "limit" : "unsupported";
+  }
+  if (code !== undefined) return undefined;
+  if (/^ERR the \w+ (?:exceeds|would exceed) /.test(text)) return "limit";
+  return /^ERR (?:unknown command |\S+ is not supported by Holdfast)/.test(text)
+    ? "unsupported"
+    : undefined;
+}
