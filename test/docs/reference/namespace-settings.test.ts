@@ -15,12 +15,13 @@ function takes(setting: NamespaceSetting): string {
 }
 
 function standard(setting: NamespaceSetting): string {
-  const { kind, default: value } = setting;
+  const { kind } = setting;
+  const value = setting.newDefault ?? setting.default;
   if (value === 0 && "noneAllowed" in setting && setting.noneAllowed) return "`none`";
   if (setting.name === "max_bytes")
     return `\`${sizeText(Number(value))}\`; \`auto\` in \`default\``;
-  if (kind === "bytes") return `\`${sizeText(value)}\``;
-  return `\`${kind === "ms" ? durationText(value) : value}\``;
+  if (kind === "bytes") return `\`${sizeText(Number(value))}\``;
+  return `\`${kind === "ms" ? durationText(Number(value)) : value}\``;
 }
 
 it("lists every namespace setting with its values and default", () => {
