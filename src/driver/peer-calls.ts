@@ -1,5 +1,5 @@
 // Request and response calls to a peer over the unreliable transport. The caller gets at most one
-// response; a lost message causes a timeout.
+// response, unless it expects several parts; a lost message causes a timeout.
 
 import { Reader, Writer } from "../base/binary.js";
 import { after, type Duration, type Instant } from "../base/time.js";
@@ -19,7 +19,8 @@ export type CallOutcome<Answer> =
   | { readonly kind: "unsent" };
 
 /**
- * Serves one method. It must call `reply` once. `remaining` is how long the caller will still wait.
+ * Serves one method. It must call `reply` once, or once for each part of its response. `remaining`
+ * is how long the caller will still wait.
  */
 export type CallServer = (call: {
   readonly from: NodeId;
@@ -65,6 +66,7 @@ const methods = [
   "ordered",
   "redis-activity",
   "links",
+  "data-batch",
 ] as const;
 export type CallMethod = (typeof methods)[number];
 
@@ -82,6 +84,7 @@ type Pending = {
   readonly end: (payload: Uint8Array | undefined) => void;
   /** Called with a late answer. */
   readonly belated: ((payload: Uint8Array) => void) | undefined;
+  readonly isComplete: (() => boolean) | undefined;
 };
 
 /** A question to one peer. `decode` reads its answer and may throw a DecodeError. */
@@ -93,6 +96,8 @@ export type Question<Answer> = {
   readonly decode: (payload: Uint8Array) => Answer;
   /** Called with an answer after the deadline, if it must not be lost. */
   readonly late?: ((answer: Answer) => void) | undefined;
+  /** For a response in several parts: whether all have arrived. `done` is called for each. */
+  readonly isComplete?: () => boolean;
 };
 
 /** Milliseconds for which late answers are accepted. */
@@ -132,10 +137,10 @@ export class PeerCalls {
       return;
     }
     const id = ++this.#lastId;
-    const { to, method, deadline, late, decode } = question;
+    const { to, method, deadline, late, decode, isComplete } = question;
     const end = (answer: Uint8Array | undefined): void => answered(question, answer, done);
     const belated = late && ((answer: Uint8Array): void => late(decode(answer)));
-    this.#pending.set(id, { to, method, deadline, end, belated });
+    this.#pending.set(id, { to, method, deadline, end, belated, isComplete });
     const writer = new Writer(question.payload.length + 24);
     writer.varint(id).u8(methods.indexOf(method)).varint(Math.ceil(remaining));
     const payload = writer.raw(question.payload).finishPooled();
@@ -172,8 +177,9 @@ export class PeerCalls {
       return;
     }
     if (pending.to !== from) return;
-    this.#pending.delete(id);
+    if (pending.isComplete === undefined) this.#pending.delete(id);
     pending.end(reader.raw(reader.remaining));
+    if (pending.isComplete?.() === true) this.#pending.delete(id);
   }
 
   /** Whether a call other than the regular ones waits for its answer. */

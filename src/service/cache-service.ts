@@ -13,6 +13,7 @@ import {
   isCopyRead,
   isRead,
   type NearTerms,
+  valueBytesOf,
   waitMsOf,
 } from "../model/data-request.js";
 import { IdentitySource } from "../model/identity-source.js";
@@ -26,12 +27,14 @@ import type { TraceContext } from "../model/trace-context.js";
 import type { AdminService } from "./admin/admin-service.js";
 import { CopyReads } from "./copy-reads.js";
 import type { DataNode } from "./data-node.js";
+import { DirectCall } from "./direct-call.js";
 import {
   type ForwardAnswer,
   type ForwardFormat,
   forwardFormatOf,
   forwardFormats,
 } from "./forward.js";
+import { batchedBytesMax, ForwardBatches, forwardBatchesSince } from "./forward-batches.js";
 import { giveBack, type HeldLease } from "./give-back.js";
 import { LoadRates } from "./load-rates.js";
 import { NearbyReads } from "./nearby-reads.js";
@@ -43,6 +46,7 @@ import {
   extendDeadlines,
   longDeadlineOf,
   type RequestContext,
+  RunningForwards,
   requestContextOf,
 } from "./request-context.js";
 import { shardOf } from "./request-shard.js";
@@ -60,6 +64,16 @@ const endedWait = message(
   struct({ shard: counter<ShardId>(), clientId: text<ClientId>(), requestSeq: counter() }),
 );
 
+/** One attempt of a request at another node. */
+type Forward = {
+  readonly ongoing: RequestContext;
+  readonly attempt: number;
+  readonly shard: ShardId;
+  readonly askedAt: Instant;
+  /** Only for a read whose response may be remembered. */
+  readonly askedWall: number | undefined;
+};
+
 /** The entry point of the data plane on one node. */
 export class CacheService {
   readonly #node: DataNode;
@@ -71,7 +85,8 @@ export class CacheService {
   readonly #remembered: RememberedReads;
   /** The shard's record when its owner last could not be reached. */
   readonly #askedInVain = new Map<ShardId, Shard>();
-  readonly #forwards = new Set<RequestContext>();
+  readonly #forwards = new RunningForwards();
+  readonly #batches: ForwardBatches<Forward>;
   readonly #newNamespaces: NewNamespaces;
   /** The last map against which all forwards were checked. */
   #mapSeen: ShardMap | undefined;
@@ -90,6 +105,10 @@ export class CacheService {
     this.#nearby = new NearbyReads(node, this.#copies);
     this.#remembered = new RememberedReads(node.clock);
     for (const format of forwardFormats) this.#serve(format);
+    this.#batches = new ForwardBatches(node, {
+      conclude: (forward, outcome) => this.#conclude(forward, outcome),
+      serve: (request, terms, respond) => this.#serveBatched(request, terms, respond),
+    });
     this.#serveEnds();
     node.onProgress(() => this.#progress());
     const isWaiting = () =>
@@ -112,13 +131,30 @@ export class CacheService {
       this.execute(forward.request, options, (executed) => {
         // The forwarder has given up.
         if (node.clock.now() >= deadline) this.#unheard(forward.request, executed);
-        if (executed.ok) call.reply(answer.encodePooled(executed));
-        else {
-          const shard = this.#recordOf(forward.request);
-          call.reply(answer.encodePooled({ shard, ...executed }));
-        }
+        call.reply(answer.encodePooled(this.#answerOf(forward.request, executed)));
       });
     });
+  }
+
+  #serveBatched(
+    request: DataRequest,
+    { epoch, now, deadline }: { epoch: number; now: Instant; deadline: Instant },
+    respond: (answer: ForwardAnswer) => void,
+  ): void {
+    const call = new DirectCall(now, deadline);
+    const started = !this.#stopped && call.start(this.#node, request, epoch) ? call : undefined;
+    const { reply } = call;
+    if (reply !== undefined) {
+      respond({ ok: true, reply });
+      return;
+    }
+    this.execute(request, { deadline, mayForward: false, epoch, started }, (executed) => {
+      respond(this.#answerOf(request, executed));
+    });
+  }
+
+  #answerOf(request: DataRequest, executed: Executed): ForwardAnswer {
+    return executed.ok ? executed : { shard: this.#recordOf(request), ...executed };
   }
 
   /** Ends the waits of callers that have left other nodes. */
@@ -153,7 +189,7 @@ export class CacheService {
     const { trace, past } = options;
     const answer = trace === undefined ? respond : this.#telling(trace, request, options, respond);
     if (past === undefined) {
-      this.#dispatch(requestContextOf(request, options, answer, now), now);
+      this.#begin(requestContextOf(request, options, answer, now), now);
       return;
     }
     const namespace = this.#node.state.namespaces.get(request.namespace);
@@ -163,7 +199,18 @@ export class CacheService {
       if (executed.ok) past.answered(asked, executed.reply);
       answer(executed);
     };
-    this.#dispatch(requestContextOf(asked, options, noted, now), now);
+    this.#begin(requestContextOf(asked, options, noted, now), now);
+  }
+
+  #begin(ongoing: RequestContext, now: Instant): void {
+    const { started } = ongoing.options;
+    const shard = started && shardOf(this.#node.map(), ongoing.request);
+    if (started === undefined || shard === undefined) {
+      this.#dispatch(ongoing, now);
+      return;
+    }
+    ongoing.attempt++;
+    started.listen((executed) => this.#ranHere(ongoing, shard.id, executed));
   }
 
   /** The same as `respond`, but the log names the request with its trace. */
@@ -302,14 +349,8 @@ export class CacheService {
     const { attempt, options } = ongoing;
     const isAwaited = () => attempt === ongoing.attempt && !ongoing.done;
     const respond = (executed: Executed): void => {
-      if (!isAwaited()) {
-        this.#unheard(ongoing.request, executed);
-        return;
-      }
-      // ⚑ absent-as-of-now
-      if (this.#mayBeBehind(ongoing, executed)) return;
-      if (executed.ok || !this.#mayRetry(ongoing, executed.error)) this.#finish(ongoing, executed);
-      else this.#again(ongoing, executed.error, shard.id);
+      if (isAwaited()) this.#ranHere(ongoing, shard.id, executed);
+      else this.#unheard(ongoing.request, executed);
     };
     const driver = this.#node.shard(shard.id);
     const { request } = ongoing;
@@ -328,6 +369,13 @@ export class CacheService {
     };
     const taken = driver?.execute(asOf(request, ongoing.begun, now), call);
     if (taken !== true) this.#park(ongoing, shard.id);
+  }
+
+  #ranHere(ongoing: RequestContext, shard: ShardId, executed: Executed): void {
+    // ⚑ absent-as-of-now
+    if (this.#mayBeBehind(ongoing, executed)) return;
+    if (executed.ok || !this.#mayRetry(ongoing, executed.error)) this.#finish(ongoing, executed);
+    else this.#again(ongoing, executed.error, shard);
   }
 
   /** Whether this node may just not know the namespace yet. The request then continues later. */
@@ -354,45 +402,49 @@ export class CacheService {
     const { attempt, options } = ongoing;
     ongoing.forwarded = { shard: shard.id, epoch: shard.epoch, to };
     this.#forwards.add(ongoing);
-    this.#node.metrics.count("holdfast_forwards_total");
     const { caller } = options;
     if (caller !== undefined) caller.onLeave = () => this.#left(ongoing);
-    // A request that waits for others has a good reason to be slow.
     const request = asOf(ongoing.request, ongoing.begun, now);
+    const isBounded = request.kind === "get" && request.readMode === "bounded";
+    const askedWall = isBounded ? this.#node.clock.wall() : undefined;
+    const forward = { ongoing, attempt, shard: shard.id, askedAt: now, askedWall };
+    const usual = after(now, forwardMs);
+    const { clusterVersion } = this.#node.state;
+    if (clusterVersion >= forwardBatchesSince && options.deadline >= usual && mayBatch(ongoing)) {
+      this.#batches.add(to, shard.epoch, request, usual, forward);
+      return;
+    }
+    this.#node.metrics.count("holdfast_forwards_total");
+    // A request that waits for others has a good reason to be slow.
     const waitMs = ongoing.isLong ? limits.longDeadlineMs + waitMsOf(request) : waitMsOf(request);
-    const deadline = earlier(options.deadline, after(now, forwardMs + waitMs));
-    const { method, question, answer } = forwardFormatOf(this.#node.state.clusterVersion);
-    const payload = question.encodePooled({
-      epoch: shard.epoch,
-      request,
-      trace: options.trace,
-    });
+    const deadline = earlier(options.deadline, after(usual, waitMs));
+    const { method, question, answer } = forwardFormatOf(clusterVersion);
+    const payload = question.encodePooled({ epoch: shard.epoch, request, trace: options.trace });
     const { decode } = answer;
     const late =
       ongoing.request.kind === "load"
         ? (belated: ForwardAnswer) => this.#unheard(ongoing.request, belated)
         : undefined;
-    const asked = { askedAt: now, askedWall: this.#node.clock.wall() };
     this.#node.calls.call({ to, method, payload, deadline, decode, late }, (outcome) => {
-      if (attempt !== ongoing.attempt || ongoing.done) {
-        if (outcome.kind === "answered") this.#unheard(ongoing.request, outcome.answer);
-        return;
-      }
-      this.#forwards.delete(ongoing);
-      ongoing.forwarded = undefined;
-      this.#remember(ongoing.request, outcome, asked);
-      this.#answered(ongoing, shard.id, outcome);
+      this.#conclude(forward, outcome);
     });
   }
 
-  #remember(
-    request: DataRequest,
-    outcome: CallOutcome<ForwardAnswer>,
-    asked: Parameters<RememberedReads["note"]>[2],
-  ): void {
-    if (request.kind !== "get" || outcome.kind !== "answered" || !outcome.answer.ok) return;
-    const { reply } = outcome.answer;
-    if (reply.kind === "get") this.#remembered.note(request, reply, asked);
+  #conclude(forward: Forward, outcome: CallOutcome<ForwardAnswer>): void {
+    const { ongoing, askedAt, askedWall } = forward;
+    const { request } = ongoing;
+    const answer = outcome.kind === "answered" ? outcome.answer : undefined;
+    if (forward.attempt !== ongoing.attempt || ongoing.done) {
+      if (answer !== undefined) this.#unheard(request, answer);
+      return;
+    }
+    this.#forwards.delete(ongoing);
+    ongoing.forwarded = undefined;
+    const reply = answer?.ok ? answer.reply : undefined;
+    if (askedWall !== undefined && request.kind === "get" && reply?.kind === "get") {
+      this.#remembered.note(request, reply, { askedAt, askedWall });
+    }
+    this.#answered(ongoing, forward.shard, outcome);
   }
 
   #answered(ongoing: RequestContext, shard: ShardId, outcome: CallOutcome<ForwardAnswer>): void {
@@ -484,7 +536,7 @@ export class CacheService {
     const now = this.#node.clock.now();
     const isNews = map !== this.#mapSeen;
     this.#mapSeen = map;
-    for (const ongoing of isNews ? [...this.#forwards] : []) {
+    for (const ongoing of isNews ? this.#forwards.list() : []) {
       const forwarded = ongoing.forwarded;
       if (forwarded === undefined) continue;
       if ((map.shards[forwarded.shard]?.epoch ?? 0) <= forwarded.epoch) continue;
@@ -532,7 +584,7 @@ export class CacheService {
   /** Nobody answers the requests that wait for other regions. */
   #endInVain(): void {
     for (const ongoing of this.#parking.take()) this.#noPrimary(ongoing);
-    for (const ongoing of [...this.#forwards]) {
+    for (const ongoing of this.#forwards.list()) {
       if (ongoing.forwarded === undefined) continue;
       if (!this.#node.isCutOffFrom(ongoing.forwarded.to)) continue;
       // ⚑ cut-forward-is-unknown
@@ -544,7 +596,7 @@ export class CacheService {
   #stop(): void {
     this.#stopped = true;
     const waiting = [...this.#parking.take(), ...this.#newNamespaces.takeAll()];
-    for (const ongoing of [...this.#forwards, ...waiting]) {
+    for (const ongoing of [...this.#forwards.list(), ...waiting]) {
       this.#giveUp(ongoing, "SHUTTING_DOWN", "this node is stopping");
     }
   }
@@ -624,6 +676,12 @@ export class CacheService {
     const shard = shardOf(map, request);
     return shard === undefined ? undefined : shardRecordView(map, shard);
   }
+}
+
+/** Whether a forward needs no deadline, trace or late response of its own. */
+function mayBatch({ request, options, isLong }: RequestContext): boolean {
+  if (isLong || options.trace !== undefined || request.kind === "load") return false;
+  return waitMsOf(request) === 0 && valueBytesOf(request) <= batchedBytesMax;
 }
 
 /** The request with what is left of its wait. */

@@ -12,11 +12,13 @@ import type { NodeId, ShardId } from "../model/ids.js";
 import type { ShardMap } from "../model/shard-map.js";
 import type { Clock } from "../ports/clock.js";
 import type { Metrics } from "../ports/metrics.js";
+import type { Timers } from "../ports/timers.js";
 import { TracedRequests } from "./traced-requests.js";
 
 export type DataNode = {
   readonly self: NodeId;
   readonly clock: Clock;
+  readonly timers: Timers;
   readonly metrics: Metrics;
   /** Names the traces of requests in the log. */
   readonly traced: Pick<TracedRequests, "tell">;
@@ -48,10 +50,11 @@ export type DataNode = {
 };
 
 export function dataNodeOf(node: NodeDriver): DataNode {
-  const { clock, metrics, logger, transport } = node.options.ports;
+  const { clock, timers, metrics, logger, transport } = node.options.ports;
   return {
     self: node.self,
     clock,
+    timers,
     metrics,
     traced: new TracedRequests(logger, clock),
     calls: node.calls,

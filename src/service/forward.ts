@@ -43,7 +43,7 @@ const sentAnswer = outcome(
   }),
 );
 
-const answered = sentAs<ForwardAnswer, ValueOf<typeof sentAnswer>>(sentAnswer, {
+export const forwardAnswerShape = sentAs<ForwardAnswer, ValueOf<typeof sentAnswer>>(sentAnswer, {
   to(answer) {
     if (answer.ok) return answer;
     const { code, message: reason, outcome: how } = answer.error;
@@ -64,7 +64,7 @@ const answered = sentAs<ForwardAnswer, ValueOf<typeof sentAnswer>>(sentAnswer, {
 });
 
 export const forwardQuestion = message(forward);
-export const forwardAnswer = message(answered);
+export const forwardAnswer = message(forwardAnswerShape);
 
 /** A way to forward, with the fields of one cluster version. */
 export type ForwardFormat = {
@@ -79,17 +79,17 @@ export const forwardFormats = [
   {
     method: "data-2",
     question: message(forward, undefined, 2),
-    answer: message(answered, undefined, 2),
+    answer: message(forwardAnswerShape, undefined, 2),
   },
   {
     method: "data-3",
     question: message(forward, undefined, 3),
-    answer: message(answered, undefined, 3),
+    answer: message(forwardAnswerShape, undefined, 3),
   },
   {
     method: "data-4",
     question: message(forward, undefined, 4),
-    answer: message(answered, undefined, 4),
+    answer: message(forwardAnswerShape, undefined, 4),
   },
 ] as const satisfies readonly ForwardFormat[];
 

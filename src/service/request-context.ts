@@ -7,6 +7,7 @@ import { type DataRequest, waitMsOf } from "../model/data-request.js";
 import type { NodeId, ShardId } from "../model/ids.js";
 import { limits } from "../model/limits.js";
 import type { TraceContext } from "../model/trace-context.js";
+import type { DirectCall } from "./direct-call.js";
 import type { ReadYourWrites } from "./read-your-writes.js";
 
 /** A caller that may leave while its request waits. */
@@ -65,6 +66,8 @@ export type ExecuteOptions = {
   readonly mayTakeLong?: boolean;
   /** Requests with the same queue take effect in order; see ordered-requests.ts. */
   readonly queue?: RequestQueue | undefined;
+  /** The first attempt, if the caller has started it; see direct-call.ts. */
+  readonly started?: DirectCall | undefined;
   /** Of a step that may wait. */
   readonly caller?: Caller | undefined;
   /** Whether the caller still waits. Default: until the deadline. */
@@ -93,6 +96,8 @@ export type RequestContext = {
   lastError: CacheError | undefined;
   /** A running forward: the shard and its epoch, and who was asked. */
   forwarded: { readonly shard: ShardId; readonly epoch: number; readonly to: NodeId } | undefined;
+  /** Its position among the running forwards; −1 = it is none of them. */
+  forwardAt: number;
   /** Whether another node of the region was asked for what its copy has. */
   hasAskedNearby: boolean;
   /** Whether this node was up to date when it did not find the namespace. */
@@ -124,6 +129,7 @@ export function requestContextOf(
     maybeDone: options.isRepeated === true,
     lastError: undefined,
     forwarded: undefined,
+    forwardAt: -1,
     hasAskedNearby: false,
     isCurrent: false,
     isLong: false,
@@ -159,4 +165,31 @@ export function extendDeadlines(context: RequestContext): boolean {
   context.options = { ...context.options, deadline };
   context.ownerDeadline = deadline;
   return true;
+}
+
+/** The requests that are at other nodes. A Set would keep finished ones alive; see architecture.md. */
+export class RunningForwards {
+  readonly #all: RequestContext[] = [];
+
+  get size(): number {
+    return this.#all.length;
+  }
+
+  add(context: RequestContext): void {
+    if (context.forwardAt < 0) context.forwardAt = this.#all.push(context) - 1;
+  }
+
+  delete(context: RequestContext): void {
+    const at = context.forwardAt;
+    const last = at < 0 ? undefined : this.#all.pop();
+    if (last === undefined) return;
+    last.forwardAt = at;
+    if (last !== context) this.#all[at] = last;
+    context.forwardAt = -1;
+  }
+
+  /** A copy, oldest first. */
+  list(): RequestContext[] {
+    return [...this.#all].sort((one, other) => one.begun - other.begun);
+  }
 }

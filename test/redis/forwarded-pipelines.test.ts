@@ -52,17 +52,36 @@ describe("at a node that forwards", () => {
     await owner[Symbol.asyncDispose]();
   });
 
+  /** Counts forwarded requests, of which one call may carry many. */
+  function countRequests(): { total: number; last: number } {
+    const { metrics } = other.running.node.options.ports;
+    const count = metrics.count.bind(metrics);
+    const requests = { total: 0, last: 0 };
+    vi.spyOn(metrics, "count").mockImplementation((name, by = 1, labels) => {
+      if (name === "holdfast_forwards_total") {
+        requests.total += by;
+        requests.last = by;
+      }
+      count(name, by, labels);
+    });
+    return requests;
+  }
+
   /** Counts forwards, and lets the answers of some get lost after they have taken effect. */
   function watchForwards(isLost: (forward: number) => boolean = () => false) {
     const { calls } = other.running.node;
     const call = calls.call.bind(calls);
     const seen = { sent: 0, open: 0, mostOpen: 0 };
+    const requests = countRequests();
     vi.spyOn(calls, "call").mockImplementation((question, done) => {
       if (!question.method.startsWith("data")) return call(question, done);
       const number = ++seen.sent;
-      seen.mostOpen = Math.max(seen.mostOpen, ++seen.open);
+      let open = requests.last;
+      seen.open += open;
+      seen.mostOpen = Math.max(seen.mostOpen, seen.open);
       call(question, (outcome) => {
-        seen.open--;
+        seen.open -= open;
+        open = 0;
         done(isLost(number) ? { kind: "timed-out" } : outcome);
       });
     });
@@ -99,6 +118,7 @@ describe("at a node that forwards", () => {
     const { calls } = other.running.node;
     const call = calls.call.bind(calls);
     const held: Parameters<typeof call>[] = [];
+    const requests = countRequests();
     const holding = vi.spyOn(calls, "call").mockImplementation((question, done) => {
       if (question.method.startsWith("data")) held.push([question, done]);
       else call(question, done);
@@ -108,7 +128,7 @@ describe("at a node that forwards", () => {
       ["LPOP", `pair:${at}`],
     ]).flat();
     const replies = pipelined(other.client(), lines);
-    await eventually(() => expect(held.length).toBeGreaterThan(50));
+    await eventually(() => expect(requests.total).toBeGreaterThan(50));
     holding.mockRestore();
     for (const [question, done] of held) call(question, done);
     expect(await replies).toEqual(times(100, () => ["1", "v"]).flat());

@@ -45,11 +45,14 @@ export function residentBytes(pid: number): number {
 
 /** Microseconds for which all threads of a process have had a processor. */
 export function processorUsOfThreads(pid: number): number {
-  const threads = `/proc/${pid}/task`;
-  const ns = readdirSync(threads).map((thread) => {
-    return Number(readFileSync(`${threads}/${thread}/schedstat`, "latin1").split(" ")[0]);
-  });
-  return ns.reduce((sum, one) => sum + one, 0) / 1000;
+  const threads = readdirSync(`/proc/${pid}/task`);
+  return threads.reduce((sum, thread) => sum + processorUsOfThread(pid, Number(thread)), 0);
+}
+
+/** The same for one thread; by default the main one. */
+export function processorUsOfThread(pid: number, thread = pid): number {
+  const schedule = readFileSync(`/proc/${pid}/task/${thread}/schedstat`, "latin1");
+  return Number(schedule.split(" ")[0]) / 1000;
 }
 
 /** Version and revision of this checkout. */

@@ -2,7 +2,7 @@
 // that a change in the machine's load affects all of them.
 
 import { setTimeout as delay } from "node:timers/promises";
-import { processorUsOfThreads } from "../../support/machine.js";
+import { processorUsOfThread, processorUsOfThreads } from "../../support/machine.js";
 import { median, type Summary, summarize } from "../../support/samples.js";
 import { type Load, provide, type Subject } from "./loads.js";
 import { batchOf, RespClient } from "./resp-client.js";
@@ -18,6 +18,11 @@ export type Effort = {
 /** Bounds the memory for encoded requests. */
 const operationsMax = 64_000;
 const unit = 32;
+/** While the main threads have less of the CPU time, V8 is still compiling in others. */
+const warmMainShare = 0.9;
+const warmUpsMax = 5;
+
+type Turn = { readonly us: number; readonly totalMs: number; readonly mainShare: number };
 
 class Runner {
   readonly #subject: Subject;
@@ -29,24 +34,36 @@ class Runner {
     this.#load = load;
   }
 
-  /** Returns the microseconds per operation, and adjusts the next turn's length to `targetMs`. */
-  async turn(targetMs: number): Promise<{ readonly us: number; readonly totalMs: number }> {
+  /** Measures one turn, and adjusts the length of the next one to `targetMs`. */
+  async turn(targetMs: number): Promise<Turn> {
     const subject = this.#subject;
     const count = this.#count;
     const run = await this.#load.plan(sequence(count, (at) => subject.operations + at));
     subject.operations += count;
-    const before = await this.#settledUs();
+    const before = await this.#used();
     await run();
-    const totalMs = ((await this.#settledUs()) - before) / 1000;
+    const { all, main } = await this.#used();
+    const totalMs = (all - before.all) / 1000;
     const next = Math.min(operationsMax, count * Math.min(8, targetMs / totalMs));
     this.#count = unit * Math.ceil(next / unit);
-    return { us: (1000 * totalMs) / count, totalMs };
+    const mainShare = (main - before.main) / (all - before.all);
+    return { us: (1000 * totalMs) / count, totalMs, mainShare };
   }
 
-  /** Replicas finish after the client has its replies. */
-  async #settledUs(): Promise<number> {
+  async warmUp(leastMs: number, turnMs: number): Promise<void> {
+    for (let spentMs = 0, isWarm = false; spentMs < leastMs * (isWarm ? 1 : warmUpsMax); ) {
+      const { totalMs, mainShare } = await this.turn(turnMs);
+      spentMs += totalMs;
+      isWarm = mainShare >= warmMainShare;
+    }
+  }
+
+  /** Microseconds so far. Replicas finish after the client has its replies. */
+  async #used(): Promise<{ readonly all: number; readonly main: number }> {
     await delay(10);
-    return this.#subject.pids.reduce((sum, pid) => sum + processorUsOfThreads(pid), 0);
+    const sum = (of: (pid: number) => number): number =>
+      this.#subject.pids.reduce((total, pid) => total + of(pid), 0);
+    return { all: sum(processorUsOfThreads), main: sum(processorUsOfThread) };
   }
 }
 
@@ -64,8 +81,7 @@ export async function cpuPerOperation(
       const isHoldfast = loads.push(load) === 1;
       const runner = new Runner(subject, load);
       const ms = isHoldfast ? turnMs * subject.pids.length : turnMs / 4;
-      let left = isHoldfast ? warmUpMs * subject.pids.length : ms / 2;
-      while (left > 0) left -= (await runner.turn(ms)).totalMs;
+      await runner.warmUp(isHoldfast ? warmUpMs * subject.pids.length : ms / 2, ms);
       sides.push({ runner, ms, samples: [] as number[] });
     }
     for (let turn = 0; turn < turns; turn++) {

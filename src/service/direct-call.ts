@@ -1,0 +1,56 @@
+// Starts a request on a local primary without routing state, which most requests never need. One
+// that does not succeed at once is passed to the cache service together with its call, so waiting,
+// retries and errors are handled in one place. Hot path: bench:mix.
+
+import type { Instant } from "../base/time.js";
+import type { Executed, Respond, ShardCall } from "../driver/shard/shard-call.js";
+import type { DataReply, DataRequest } from "../model/data-request.js";
+import type { DataNode } from "./data-node.js";
+import { shardOf } from "./request-shard.js";
+
+export class DirectCall implements ShardCall {
+  readonly now: Instant;
+  readonly deadline: Instant;
+  readonly longDeadline: Instant | undefined;
+  #executed: Executed | undefined = undefined;
+  #listener: Respond | undefined = undefined;
+
+  constructor(now: Instant, deadline: Instant, longDeadline?: Instant) {
+    this.now = now;
+    this.deadline = deadline;
+    this.longDeadline = longDeadline;
+  }
+
+  /** undefined = it has failed, or is still running. */
+  get reply(): DataReply | undefined {
+    return this.#executed?.ok === true ? this.#executed.reply : undefined;
+  }
+
+  readonly respond: Respond = (executed) => {
+    this.#executed = executed;
+    this.#listener?.(executed);
+  };
+
+  /**
+   * False = nothing has happened, and the request has to be routed.
+   * @param epoch that the caller routed by; 0 = none
+   */
+  start(node: DataNode, request: DataRequest, epoch: number): boolean {
+    if (!isIndependent(request)) return false;
+    const shard = shardOf(node.map(), request);
+    if (shard?.primary?.node !== node.self || (epoch !== 0 && epoch !== shard.epoch)) return false;
+    return node.shard(shard.id)?.execute(request, this) === true;
+  }
+
+  /** Calls the listener once, with the result. */
+  listen(listener: Respond): void {
+    if (this.#executed === undefined) this.#listener = listener;
+    else listener(this.#executed);
+  }
+}
+
+/** Whether the shard needs to know nothing of the request's caller, such as that it has left. */
+function isIndependent(request: DataRequest): boolean {
+  if (request.kind === "step") return !request.waitMs;
+  return request.kind === "get" ? !request.seen?.length : request.kind !== "load";
+}

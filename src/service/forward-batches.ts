@@ -1,0 +1,159 @@
+// Sends the requests that one turn forwards to the same node as one call (PROTOCOL §5). They stay
+// independent: each has its own epoch, identity and response, and one that has to wait at its
+// primary does not delay the others, since the call is answered in several parts.
+// Hot path: bench:mix.
+
+import { DecodeError, Reader, Writer } from "../base/binary.js";
+import { after, type Instant } from "../base/time.js";
+import type { CallOutcome } from "../driver/peer-calls.js";
+import { type DataReply, type DataRequest, dataRequest } from "../model/data-request.js";
+import type { NodeId } from "../model/ids.js";
+import { limits } from "../model/limits.js";
+import type { DataNode } from "./data-node.js";
+import { type ForwardAnswer, forwardAnswerShape } from "./forward.js";
+
+export const forwardBatchesSince = 4;
+/** A request with more bytes of values is sent alone. */
+export const batchedBytesMax = 16 * 1024;
+const requestsMax = 256;
+/** Bytes after which a batch, or a part of its response, is sent. */
+const messageBytes = 128 * 1024;
+
+export type ForwardBatchesOptions<Sent> = {
+  /** Called once for each request that was added. */
+  readonly conclude: (sent: Sent, outcome: CallOutcome<ForwardAnswer>) => void;
+  /** Runs another node's request, and calls `respond` once. */
+  readonly serve: (
+    request: DataRequest,
+    terms: { readonly epoch: number; readonly now: Instant; readonly deadline: Instant },
+    respond: (answer: ForwardAnswer) => void,
+  ) => void;
+};
+
+type Batch<Sent> = {
+  readonly to: NodeId;
+  readonly deadline: Instant;
+  readonly writer: Writer;
+  /** undefined = it has its outcome. */
+  readonly requests: (Sent | undefined)[];
+};
+
+type Part = readonly { readonly at: number; readonly answer: ForwardAnswer }[];
+
+/** @template Sent what the caller knows a request by */
+export class ForwardBatches<Sent> {
+  readonly #node: DataNode;
+  readonly #options: ForwardBatchesOptions<Sent>;
+  /** At most one for each node. */
+  #open: Batch<Sent>[] = [];
+  #inFlight = 0;
+
+  constructor(node: DataNode, options: ForwardBatchesOptions<Sent>) {
+    this.#node = node;
+    this.#options = options;
+    node.calls.serve("data-batch", ({ payload, remaining, reply }) => {
+      const now = node.clock.now();
+      this.#serve(payload, now, after(now, remaining), reply);
+    });
+  }
+
+  /** @param deadline of the attempt; that of the batch's first request applies */
+  add(to: NodeId, epoch: number, request: DataRequest, deadline: Instant, sent: Sent): void {
+    if (this.#inFlight >= limits.peerCallsMax) {
+      this.#options.conclude(sent, { kind: "unsent" });
+      return;
+    }
+    const batch = this.#batchFor(to, deadline);
+    dataRequest.write(batch.writer.varint(epoch), request);
+    this.#inFlight++;
+    if (batch.requests.push(sent) < requestsMax && batch.writer.length < messageBytes) return;
+    this.#open = this.#open.filter((one) => one !== batch);
+    this.#send(batch);
+  }
+
+  #batchFor(to: NodeId, deadline: Instant): Batch<Sent> {
+    for (const batch of this.#open) if (batch.to === to) return batch;
+    const batch = { to, deadline, writer: new Writer().at(forwardBatchesSince), requests: [] };
+    if (this.#open.push(batch) === 1) this.#node.timers.soon(this.#sendAll);
+    return batch;
+  }
+
+  readonly #sendAll = (): void => {
+    const open = this.#open;
+    this.#open = [];
+    for (const batch of open) this.#send(batch);
+  };
+
+  #send({ to, deadline, writer, requests }: Batch<Sent>): void {
+    let left = requests.length;
+    const conclude = (at: number, outcome: CallOutcome<ForwardAnswer>): void => {
+      const sent = requests[at];
+      if (sent === undefined) return;
+      requests[at] = undefined;
+      left--;
+      this.#inFlight--;
+      this.#options.conclude(sent, outcome);
+    };
+    const payload = writer.finishPooled();
+    const isComplete = (): boolean => left === 0;
+    const method = "data-batch";
+    this.#node.metrics.count("holdfast_forwards_total", left);
+    this.#node.calls.call({ to, method, payload, deadline, decode, isComplete }, (outcome) => {
+      if (outcome.kind !== "answered") {
+        for (let at = 0; at < requests.length; at++) conclude(at, outcome);
+      } else
+        for (const { at, answer } of outcome.answer) conclude(at, { kind: "answered", answer });
+    });
+  }
+
+  /** @throws {DecodeError} before any request has run */
+  #serve(
+    payload: Uint8Array,
+    now: Instant,
+    deadline: Instant,
+    reply: (part: Uint8Array) => void,
+  ): void {
+    const reader = new Reader(payload).at(forwardBatchesSince);
+    const requests: { readonly epoch: number; readonly request: DataRequest }[] = [];
+    while (reader.remaining > 0) {
+      if (requests.length === requestsMax) throw new DecodeError("too many requests in a batch");
+      requests.push({ epoch: reader.varint(), request: dataRequest.read(reader) });
+    }
+    let part: Writer | undefined;
+    let isLate = false;
+    const flush = (): void => {
+      if (part !== undefined) reply(part.finishPooled());
+      part = undefined;
+    };
+    requests.forEach(({ epoch, request }, at) => {
+      this.#options.serve(request, { epoch, now, deadline }, (answer) => {
+        // Together with others, it might exceed the size of a message.
+        if (answer.ok && bytesIn(answer.reply) >= messageBytes) flush();
+        if (part === undefined && isLate) this.#node.timers.soon(flush);
+        part ??= new Writer().at(forwardBatchesSince);
+        forwardAnswerShape.write(part.varint(at), answer);
+        if (part.length >= messageBytes) flush();
+      });
+    });
+    isLate = true;
+    flush();
+  }
+}
+
+function bytesIn(reply: DataReply): number {
+  if (reply.kind === "scan" || reply.kind === "refused") return messageBytes;
+  return reply.kind === "step"
+    ? reply.result.length
+    : reply.kind === "get"
+      ? reply.value.length
+      : 0;
+}
+
+function decode(payload: Uint8Array): Part {
+  const reader = new Reader(payload).at(forwardBatchesSince);
+  const answers: Part[number][] = [];
+  while (reader.remaining > 0) {
+    answers.push({ at: reader.varint(), answer: forwardAnswerShape.read(reader) });
+  }
+  return answers;
+}
