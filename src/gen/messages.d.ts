@@ -8856,6 +8856,12 @@ export namespace cache {
              */
             atLeast: number;
 
+            /**
+             * For SESSION, BOUNDED and ANY. Replicas grant no leases: after MISS or STALE, ask the primary.
+             * Some responses include `load_rate`.
+             */
+            loader: cache.v1.GetRequest.Loader;
+
             /** Set this if the caller has a near cache. A hit then includes `tags` and `near_ttl_ms`. */
             near: boolean;
 
@@ -8943,6 +8949,12 @@ export namespace cache {
                  */
                 atLeast?: (number|null)|undefined;
 
+                /**
+                 * For SESSION, BOUNDED and ANY. Replicas grant no leases: after MISS or STALE, ask the primary.
+                 * Some responses include `load_rate`.
+                 */
+                loader?: (cache.v1.GetRequest.Loader|null)|undefined;
+
                 /** Set this if the caller has a near cache. A hit then includes `tags` and `near_ttl_ms`. */
                 near?: (boolean|null)|undefined;
 
@@ -8964,6 +8976,19 @@ export namespace cache {
 
                 /** On a miss or a stale value. */
                 IF_MISS_OR_STALE = 2
+            }
+
+            /** What a caller that can load the value accepts from a replica, besides hits. */
+            enum Loader {
+
+                /** NO_LOADER value */
+                NO_LOADER = 0,
+
+                /** NEGATIVE. */
+                NEEDS_FRESH = 1,
+
+                /** NEGATIVE, and STALE with a `ttl_ms` of 0 for an expired value within its grace period. */
+                TAKES_STALE = 2
             }
         }
 

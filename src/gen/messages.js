@@ -13222,6 +13222,7 @@ export const cache = $root.cache = (() => {
             GetRequest.prototype.epoch = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             GetRequest.prototype.leaseMs = $util.Long ? $util.Long.fromBits(0,0,false) : 0;
             GetRequest.prototype.atLeast = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            GetRequest.prototype.loader = 0;
             GetRequest.prototype.near = false;
 
             let $oneOfFields;
@@ -13265,6 +13266,8 @@ export const cache = $root.cache = (() => {
                     writer.uint32(80).int64(message.leaseMs);
                 if (message.atLeast != null && $Object.hasOwnProperty.call(message, "atLeast") && (typeof message.atLeast === "object" ? message.atLeast.low || message.atLeast.high : message.atLeast !== 0))
                     writer.uint32(88).uint64(message.atLeast);
+                if (message.loader != null && $Object.hasOwnProperty.call(message, "loader") && message.loader !== 0)
+                    writer.uint32(96).int32(message.loader);
                 if (message.near != null && $Object.hasOwnProperty.call(message, "near") && message.near !== false)
                     writer.uint32(120).bool(message.near);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
@@ -13397,6 +13400,15 @@ export const cache = $root.cache = (() => {
                                 delete message.atLeast;
                             continue;
                         }
+                    case 12: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.int32())
+                                message.loader = value;
+                            else
+                                delete message.loader;
+                            continue;
+                        }
                     case 15: {
                             if (wireType !== 0)
                                 break;
@@ -13428,6 +13440,14 @@ export const cache = $root.cache = (() => {
                 values[valuesById[0] = "NONE"] = 0;
                 values[valuesById[1] = "IF_MISS"] = 1;
                 values[valuesById[2] = "IF_MISS_OR_STALE"] = 2;
+                return values;
+            })();
+
+            GetRequest.Loader = (function() {
+                const valuesById = $Object.create(null), values = $Object.create(valuesById);
+                values[valuesById[0] = "NO_LOADER"] = 0;
+                values[valuesById[1] = "NEEDS_FRESH"] = 1;
+                values[valuesById[2] = "TAKES_STALE"] = 2;
                 return values;
             })();
 

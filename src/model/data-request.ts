@@ -149,6 +149,8 @@ export const dataRequest = union({
     seen: lackable(list(counter<Sequence>()), []),
     /** For copies: the last sequence of the key's shard that the client itself has written. */
     atLeast: unsent<Sequence>(),
+    /** For copies: what a caller that can load the value accepts besides hits. */
+    loader: unsent<"needs-fresh" | "takes-stale">(),
     /** Whether the caller has a near cache and needs its terms. */
     near: lackable(flag, false),
   }),

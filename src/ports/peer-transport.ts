@@ -42,7 +42,10 @@ export type Guest = {
  */
 export type Reception = "welcome" | "beside" | "later" | { readonly refusal: string };
 
-/** Sends and receives messages. Those on one lane to one peer arrive in order. */
+/**
+ * Sends and receives messages. Those on one lane to one peer arrive in order, except that calls and
+ * answers to another region keep their order only among themselves.
+ */
 export type PeerTransport = {
   /**
    * Sends a message, which may be lost. Never throws or blocks; the queue is bounded by `limits`.

@@ -48,6 +48,7 @@ import {
 } from "./item-fields.js";
 import { firstPage, type KeyScanner, type KeysOptions, keyOf } from "./key-scanner.js";
 import type { Fallback } from "./load/fallback.js";
+import { type Claim, nearbyClaim } from "./load/load-operations.js";
 import { type Loader, type LoadOptions, loadNames, type ManyLoader } from "./load/load-options.js";
 import { Loads } from "./load/loads.js";
 import { foundLookup, foundValue, keptLookup, type Lookup } from "./lookup.js";
@@ -70,6 +71,10 @@ import {
   writeNames,
 } from "./set-fields.js";
 import { type Names, warnOfOptions } from "./unheeded-options.js";
+
+/** The key of an internal read option: the number of GetRequest.Loader. */
+const asLoader = Symbol("loader");
+type ReadOptions = GetOptions & { readonly [asLoader]?: number };
 
 /** Options of reads. */
 export type GetOptions = CallOptions & {
@@ -477,12 +482,12 @@ export class NamespaceClient<Value> {
   }
 
   /** For loads: reads a key from a nearby replica, if the namespace allows that. */
-  #readNearby(key: Key, timeoutMs: number): Promise<Lookup<Value>> | undefined {
+  #readNearby(key: Key, timeoutMs: number, loader: number): Promise<Claim<Value>> | undefined {
     const { router, now } = this.#parts;
     if (this.#seen !== undefined || this.#followed() === undefined) return undefined;
     if (router.nearest(slotOfKey(key), [], now()) === undefined) return undefined;
     return new Promise((resolve, reject) => {
-      this.#read(key, { timeoutMs }, foundLookup<Value>, resolve, reject);
+      this.#read(key, { timeoutMs, [asLoader]: loader }, nearbyClaim<Value>, resolve, reject);
     });
   }
 
@@ -494,7 +499,7 @@ export class NamespaceClient<Value> {
       codec: this.#codec,
       parts: this.#parts,
       kept: (key) => this.#nearValue(key, noOptions)?.fields,
-      nearby: (key, timeoutMs) => this.#readNearby(key, timeoutMs),
+      nearby: (key, timeoutMs, loader) => this.#readNearby(key, timeoutMs, loader),
       heldMs: () => heldMsOf(this.#followed()),
       mayDrop: () => this.#rules()?.droppable ?? false,
       negativeMs: () => this.#rules()?.negativeMs,
@@ -509,7 +514,7 @@ export class NamespaceClient<Value> {
 
   #read<Result>(
     key: Key,
-    options: GetOptions,
+    options: ReadOptions,
     result: ReadReply<Value, Result>,
     resolve: (result: Result) => void,
     reject: (error: CacheError) => void,
@@ -520,7 +525,7 @@ export class NamespaceClient<Value> {
     const { slot } = item;
     const asked = askedMode(options);
     const mode = asked ?? (this.#seen ? "session" : (this.#followed()?.mode ?? "linearizable"));
-    const copyRead = mode === "linearizable" ? undefined : this.#copyRead(mode, asked);
+    const copyRead = mode === "linearizable" ? undefined : this.#copyRead(mode, asked, options);
     // Sessions read from the cluster.
     const hotKey = copyRead && this.#seen === undefined ? this.#hot?.find(key) : undefined;
     const keeper = this.#plainReader ?? (hotKey?.isKept ? this.#notifiedReader() : undefined);
@@ -562,7 +567,11 @@ export class NamespaceClient<Value> {
   }
 
   /** @throws {CacheError} INVALID_ARGUMENT for a session's mode outside of one */
-  #copyRead(mode: ReadMode, asked: ReadMode | undefined): CopyRead {
+  #copyRead(mode: ReadMode, asked: ReadMode | undefined, options: ReadOptions): CopyRead {
+    if (options[asLoader] !== undefined) {
+      const { fallback, now } = this.#parts;
+      return { rated: (node, rate) => fallback.paceOf(this.#name).learn(node, rate, now()) };
+    }
     if (mode !== "session") return {};
     if (this.#seen !== undefined) return { seen: this.#seen };
     // The namespace's default mode is session, so the whole client acts as one session.
@@ -574,10 +583,10 @@ export class NamespaceClient<Value> {
     plain: ReadFields,
     mode: ReadMode,
     slot: Slot,
-    { maxStalenessMs }: GetOptions,
+    { maxStalenessMs, [asLoader]: loader }: ReadOptions,
   ): ReadFields {
     const atLeast = this.#parts.own?.of(slot) ?? 0;
-    return { ...plain, readMode: readModes[mode], maxStalenessMs, atLeast };
+    return { ...plain, readMode: readModes[mode], maxStalenessMs, atLeast, loader };
   }
 
   /** Makes the session, or the client in its place, note what a read shows. */

@@ -1,15 +1,21 @@
 // The per-connection state of a client: its near cache subscription, its load leases, and its share
 // of the origin load limit.
 
+import { after, type Duration, type Instant } from "../base/time.js";
 import type { NearTerms } from "../model/data-request.js";
 import type { CacheService } from "./cache-service.js";
 import type { HeldLease } from "./give-back.js";
 import type { OneSlots } from "./one-slots.js";
 
+/** A client that has only hits gets its load rate at this interval. */
+const rateMs: Duration = 5000;
+const ratedNamespacesMax = 1024;
+
 /** One client's connection. Keys are those that the client uses. */
 export class ClientConnection {
   readonly #cache: CacheService;
   readonly #slots: OneSlots;
+  readonly #rateDueAt = new Map<string, Instant>();
 
   constructor(cache: CacheService, slots: OneSlots) {
     this.#cache = cache;
@@ -34,8 +40,19 @@ export class ClientConnection {
   }
 
   /** How many values a second the client may load while it cannot reach the cache. */
-  loadRate(namespace: string): number | undefined {
+  loadRate(namespace: string, now: Instant): number | undefined {
+    if (this.#rateDueAt.size >= ratedNamespacesMax) this.#rateDueAt.clear();
+    this.#rateDueAt.set(namespace, after(now, rateMs));
     return this.#cache.loadRate(this, namespace);
+  }
+
+  /** Whether the next response must include the {@link loadRate}, even if it is a hit. */
+  isRateDue(namespace: string, now: Instant): boolean {
+    if ((this.#rateDueAt.get(namespace) ?? now) > now) return false;
+    if (this.loadRate(namespace, now) === undefined) return false;
+    // It stays due until a response has included it.
+    this.#rateDueAt.delete(namespace);
+    return true;
   }
 
   /** The client has left: the others share its part of the budgets. */

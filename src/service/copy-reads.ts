@@ -66,7 +66,8 @@ export class CopyReads {
     if (copy === undefined || config?.staleIfCutOff !== true) return undefined;
     const reply = copy.readAny(request, now);
     if (reply?.kind === "get") {
-      return reply.status === "HIT" ? { ...reply, status: "STALE" } : undefined;
+      if (reply.status === "MISS") return undefined;
+      return reply.status === "HIT" ? { ...reply, status: "STALE" } : reply;
     }
     return reply?.kind === "scan" || reply?.isWhole === true ? reply : undefined;
   }

@@ -118,6 +118,8 @@ export type GetFields = {
   /** The greatest sequence of the key's shard that the caller has written; 0 = none. */
   readonly atLeast?: number;
   readonly load?: LoadFields | undefined;
+  /** For reads from a replica: the number of GetRequest.Loader. */
+  readonly loader?: number | undefined;
 };
 
 export function writeGet(
@@ -139,6 +141,7 @@ export function writeGet(
   if (atLeast !== undefined) at = putUint(view, at, 0x58, atLeast);
   if (sessionToken !== undefined) at = putBytes(view, at, 0x2a, sessionToken);
   if (load !== undefined) at = putLoad(view, at, load);
+  if (get.loader !== undefined) at = putUint(view, at, 0x60, get.loader);
   if (get.near) at = putUint(view, at, 0x78, 1);
   view.setUint8(inner, 0x1a);
   endOperation(to, view, inner, width, at);

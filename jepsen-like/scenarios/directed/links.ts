@@ -89,6 +89,8 @@ const scripts: readonly Directed[] = [
         worker.start();
         stage.runFor(600);
         stage.eventually("an idle link", () => worker.isIdle);
+        const hasArrived = links.cache(far, key) === `${links.world.database.read(key)}`;
+        stage.demand(hasArrived, "I50", "an invalidation was lost in the partition");
       }
       links.finish({ allowsGaps: false });
     },

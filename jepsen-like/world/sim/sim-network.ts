@@ -77,7 +77,7 @@ type Link = {
   extraDropChance: number;
   /** Since when it has been healthy. */
   openSince: number;
-  readonly lastArrival: Record<PeerLane, number>;
+  readonly lastArrival: Record<PeerLane | "farCalls", number>;
   held: Held[];
   heldBytes: number;
 };
@@ -365,9 +365,12 @@ export class SimNetwork {
   #transmit(source: Endpoint, sent: Under & { readonly link: Link }): void {
     const { link, lane, message, target } = sent;
     const from = source.node;
-    const delay = this.#delay(link) + this.#distanceMs(from, target.node);
-    const arrival = Math.max(this.#scheduler.now + delay, link.lastArrival[lane]);
-    link.lastArrival[lane] = arrival;
+    const distanceMs = this.#distanceMs(from, target.node);
+    const delay = this.#delay(link) + distanceMs;
+    const isCall = message.kind === "call" || message.kind === "answer";
+    const queue = isCall && distanceMs > 0 ? "farCalls" : lane;
+    const arrival = Math.max(this.#scheduler.now + delay, link.lastArrival[queue]);
+    link.lastArrival[queue] = arrival;
     this.#scheduler.at(arrival, () => {
       // Lost if the target process has died; one that only stands still gets it later.
       if (!target.process.alive || !this.#processesOf(target.node).includes(target)) return;
@@ -410,7 +413,7 @@ export class SimNetwork {
         extraDelayMs: 0,
         extraDropChance: 0,
         openSince: 0,
-        lastArrival: { control: 0, bulk: 0 },
+        lastArrival: { control: 0, bulk: 0, farCalls: 0 },
         held: [],
         heldBytes: 0,
       };

@@ -36,6 +36,9 @@ import { tokenOf } from "./session-tokens.js";
 
 const { v1 } = cache;
 
+/** By the number of GetRequest.Loader. */
+const loaders = [undefined, "needs-fresh", "takes-stale"] as const;
+
 /** @throws {CacheError} when a field is out of range */
 export function getRequest(message: cache.v1.GetRequest): GetRequest | LoadRequest {
   if (isLoad(message)) return loadRequest(message);
@@ -54,7 +57,8 @@ export function getRequest(message: cache.v1.GetRequest): GetRequest | LoadReque
   const seen = mode === "session" ? tokenOf(message.sessionToken).all(slotOf(key)) : undefined;
   const { near } = message;
   const atLeast = message.atLeast as Sequence;
-  return { kind: "get", namespace, key, readMode: mode, maxStalenessMs, seen, atLeast, near };
+  const asCopy = { readMode: mode, maxStalenessMs, seen, atLeast, loader: loaders[message.loader] };
+  return { kind: "get", namespace, key, ...asCopy, near };
 }
 
 /** @throws {CacheError} when a field is out of range or not supported */

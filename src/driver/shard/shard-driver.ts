@@ -345,6 +345,13 @@ export class ShardDriver {
     if (request.kind === "step") return this.#readInStep(request, shardTime, now);
     const hit = this.store.read(namespace.id, request.key, shardTime, this.#read);
     const reply = this.#replyTo(request, hit, now);
+    if (!hit && request.loader !== undefined) {
+      const { key, loader } = request;
+      const takesStale = loader === "takes-stale";
+      const found = this.store.readStale(namespace.id, key, shardTime, this.#read, takesStale);
+      if (found === "negative") return { ...reply, status: "NEGATIVE" };
+      if (found === "stale") return { ...this.#getReply(true, now), status: "STALE", ttlMs: 0 };
+    }
     const { hot } = reply;
     // Only the primary sees the writes, so only it can tell whether the value is worth keeping.
     const hint = hot === undefined || this.#isPrimary() ? hot : { ms: hot.ms, keep: false };

@@ -54,10 +54,14 @@ export class LaneQueue {
     return this.#frames.length === 0;
   }
 
-  /** False = the queue is full. */
-  add(message: PeerMessage): boolean {
+  /**
+   * False = the queue is full.
+   * @param partner another queue of the lane, with which this one shares its limit
+   */
+  add(message: PeerMessage, partner?: LaneQueue): boolean {
     const bytes = message.payload.length + messageOverheadBytes;
-    if (this.#queuedBytes + bytes > this.#bytesMax) return false;
+    const partnerBytes = partner === undefined ? 0 : partner.#queuedBytes;
+    if (this.#queuedBytes + partnerBytes + bytes > this.#bytesMax) return false;
     const frame = this.#frameFor(bytes);
     writePeerMessage(frame.writer, message);
     frame.messages++;
@@ -89,27 +93,38 @@ export class LaneQueue {
 
   /** Writes as much as the connection takes now. */
   flush(connection: PeerConnection, isFar: boolean): void {
+    while (this.writeNext(connection, isFar));
+  }
+
+  /**
+   * Writes one frame, or one part of a frame. False = nothing can be written now.
+   * @param partner another queue of the lane. The peer assembles only one frame at a time.
+   */
+  writeNext(connection: PeerConnection, isFar: boolean, partner?: LaneQueue): boolean {
     if (connection !== this.#connection) {
       this.#connection = connection;
       this.#partsBytes = 0;
       this.#framesInFlight = 0;
     }
     const isBulk = this.lane === "bulk";
-    while (this.#frames.length > 0 && this.#framesInFlight < framesInFlightMax) {
-      const frame = this.#frames.at(0);
-      // A frame that has to wait stays open for more messages.
-      if (frame === undefined || (isBulk && connection.roomFor(1) === 0)) return;
-      const bytes = frame.sealed ?? this.#seal(frame, isFar);
-      if (bytes === "compressing") return;
-      const room = isBulk ? connection.roomFor(bytes.length - this.#partsBytes) : bytes.length;
-      // In parts, control frames can pass in between.
-      if (room < bytes.length) {
-        this.#writePart(connection, frame, bytes, room);
-      } else {
-        this.#shift(frame);
-        this.#write(connection, bytes, frame.writer);
-      }
+    const frame = this.#frames.at(0);
+    if (frame === undefined || this.#framesInFlight >= framesInFlightMax) return false;
+    // A frame that has to wait stays open for more messages.
+    if (isBulk && connection.roomFor(1) === 0) return false;
+    const bytes = frame.sealed ?? this.#seal(frame, isFar);
+    if (bytes === "compressing") return false;
+    const room = isBulk ? connection.roomFor(bytes.length - this.#partsBytes) : bytes.length;
+    if (room >= bytes.length) {
+      this.#shift(frame);
+      this.#write(connection, bytes, frame.writer);
+      return true;
     }
+    if (partner !== undefined && partner.#connection === connection && partner.#partsBytes > 0) {
+      return false;
+    }
+    // In parts, other frames can pass in between.
+    this.#writePart(connection, frame, bytes, room);
+    return true;
   }
 
   #seal(frame: Frame, isFar: boolean): Buffer | "compressing" {

@@ -42,6 +42,9 @@ export class PeerLink {
   readonly #dialer: PeerDialer;
   readonly #control: LaneQueue;
   readonly #bulk: LaneQueue;
+  /** Calls and answers to another region. They take turns with the replication of the bulk lane. */
+  readonly #farCalls: LaneQueue;
+  #isCallsTurn = false;
   /** The connection that messages leave on. To keep their order, it stays while it lasts. */
   #carrier: PeerConnection | undefined;
   #isFlushScheduled = false;
@@ -52,7 +55,7 @@ export class PeerLink {
   /** The timer of the next look at what waits. */
   #again: NodeJS.Timeout | undefined;
   /** What the metrics show already: counting each frame there is slow. */
-  readonly #counted = { control: { bytes: 0, frames: 0 }, bulk: { bytes: 0, frames: 0 } };
+  readonly #counted = new Map<LaneQueue, { bytes: number; frames: number }>();
 
   /** Whether the peer is in another region. */
   isFar = false;
@@ -62,6 +65,7 @@ export class PeerLink {
     const controlBytes = Math.floor(options.queueBytesMax * controlShare);
     this.#control = new LaneQueue("control", controlBytes, this.#flush);
     this.#bulk = new LaneQueue("bulk", options.queueBytesMax - controlBytes, this.#flush);
+    this.#farCalls = new LaneQueue("bulk", options.queueBytesMax - controlBytes, this.#flush);
     this.#dialer = new PeerDialer(options, () => this.arrange());
     this.arrange();
   }
@@ -75,7 +79,7 @@ export class PeerLink {
 
   /** Bytes sent to the peer so far, compressed as they were. */
   get sentBytes(): number {
-    return this.#control.sentBytes + this.#bulk.sentBytes;
+    return this.#control.sentBytes + this.#bulk.sentBytes + this.#farCalls.sentBytes;
   }
 
   /** Sets the peer's possible addresses, the likeliest first. */
@@ -90,13 +94,14 @@ export class PeerLink {
 
   /** Queues a message. False = it is dropped, because the peer is unreachable or too slow. */
   send(lane: PeerLane, message: PeerMessage): boolean {
-    const trouble = this.#add(lane === "control" ? this.#control : this.#bulk, message);
+    const isCall = message.kind === "call" || message.kind === "answer";
+    const trouble = this.#add(lane, message, isCall);
     if (trouble !== undefined) {
       this.#drop(lane, trouble, 1);
       return false;
     }
     // Calls gather for a turn. The others are sent at the end of one, all at once.
-    if (message.kind === "call" || message.kind === "answer") this.#scheduleFlush();
+    if (isCall) this.#scheduleFlush();
     else this.#flushSoon();
     return true;
   }
@@ -147,12 +152,13 @@ export class PeerLink {
   /** Adds what was sent since the last call to the metrics. */
   measure(): void {
     const { metrics, peer } = this.#options;
-    for (const { lane, sentBytes, sentFrames } of [this.#control, this.#bulk]) {
-      const { bytes, frames } = this.#counted[lane];
+    for (const queue of [this.#control, this.#bulk, this.#farCalls]) {
+      const { lane, sentBytes, sentFrames } = queue;
+      const { bytes, frames } = this.#counted.get(queue) ?? { bytes: 0, frames: 0 };
       if (sentFrames === frames) continue;
       metrics.count("holdfast_peer_sent_bytes_total", sentBytes - bytes, { peer, lane });
       metrics.count("holdfast_peer_sent_frames_total", sentFrames - frames, { peer, lane });
-      this.#counted[lane] = { bytes: sentBytes, frames: sentFrames };
+      this.#counted.set(queue, { bytes: sentBytes, frames: sentFrames });
     }
   }
 
@@ -175,17 +181,22 @@ export class PeerLink {
   }
 
   /** Returns why the message cannot be sent, if it cannot. */
-  #add(queue: LaneQueue, message: PeerMessage): string | undefined {
+  #add(lane: PeerLane, message: PeerMessage, isCall: boolean): string | undefined {
     if (message.payload.length + messageOverheadBytes > limits.messageBytesMax) return "too-large";
     // While reconnecting, treat the peer as gone, so that callers do not wait for it.
     if (this.#carrier === undefined && !this.#dialer.isHopeful) return "disconnected";
-    return queue.add(message) ? undefined : "full";
+    if (lane === "control") return this.#control.add(message) ? undefined : "full";
+    const isAdded =
+      isCall && this.isFar
+        ? this.#farCalls.add(message, this.#bulk)
+        : this.#bulk.add(message, this.#farCalls);
+    return isAdded ? undefined : "full";
   }
 
   #clear(): void {
     clearTimeout(this.#again);
     this.#again = undefined;
-    for (const queue of [this.#control, this.#bulk]) {
+    for (const queue of [this.#control, this.#bulk, this.#farCalls]) {
       if (!queue.isEmpty) this.#drop(queue.lane, "disconnected", queue.clear());
     }
   }
@@ -215,23 +226,41 @@ export class PeerLink {
 
   readonly #flush = (): void => {
     const carrier = this.#carrier;
-    const control = this.#control;
-    const bulk = this.#bulk;
-    if (carrier === undefined || carrier.isRetiring || (control.isEmpty && bulk.isEmpty)) return;
+    if (carrier === undefined || carrier.isRetiring || this.#isEmpty) return;
     if (this.#isPeerSilent(performance.now())) {
       carrier.end({ code: status.UNAVAILABLE, details: "the peer stopped responding" });
       return;
     }
-    control.join(bulk);
-    control.flush(carrier, this.isFar);
-    bulk.flush(carrier, this.isFar);
-    if (control.isEmpty && bulk.isEmpty) return;
+    this.#control.join(this.#bulk);
+    this.#control.flush(carrier, this.isFar);
+    this.#flushBulk(carrier);
+    if (this.#isEmpty) return;
     // Looks again, in case that nothing else is to be sent and the peer takes nothing any more.
     this.#again ??= setTimeout(() => {
       this.#again = undefined;
       this.#flush();
     }, stuckMs);
   };
+
+  get #isEmpty(): boolean {
+    return this.#control.isEmpty && this.#bulk.isEmpty && this.#farCalls.isEmpty;
+  }
+
+  /** On a narrow link, neither queue waits for more than one frame of the other. */
+  #flushBulk(carrier: PeerConnection): void {
+    const bulk = this.#bulk;
+    const calls = this.#farCalls;
+    for (;;) {
+      const first = this.#isCallsTurn ? calls : bulk;
+      const second = this.#isCallsTurn ? bulk : calls;
+      let writer = first;
+      if (!first.writeNext(carrier, this.isFar, second)) {
+        if (!second.writeNext(carrier, this.isFar, first)) return;
+        writer = second;
+      }
+      this.#isCallsTurn = writer === bulk && !calls.isEmpty;
+    }
+  }
 
   /** Whether the peer has been sent frames for long without saying anything. Call it for each. */
   #isPeerSilent(now: number): boolean {

@@ -84,6 +84,8 @@ export type Seen = {
 /** The conditions under which a backup may answer a read, besides those in its fields. */
 export type CopyRead = {
   readonly seen?: Seen | undefined;
+  /** For a caller that can load the value; receives GetResponse.load_rate. */
+  readonly rated?: (node: string, perSecond: number) => void;
 };
 
 /** Fields that only some reads have. */
@@ -162,6 +164,7 @@ export class GetOperation<Value, Result> implements Operation<Result> {
     reply.ageMs = whole.ageMs;
     reply.loadStamp = whole.loadStamp;
     this.#copyRead?.seen?.note(this.slot, whole.fence?.sequence ?? 0);
+    this.#copyRead?.rated?.(node, whole.loadRate);
     const isHit = whole.status === GetResponse.Status.HIT;
     // A region that is cut off may answer with a value of any age, if the namespace says so.
     const hasValue = isHit || whole.status === GetResponse.Status.STALE;

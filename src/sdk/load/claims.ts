@@ -2,14 +2,17 @@
 // waits for another caller's load, or falls back to the origin if the cache is unavailable.
 
 import { setTimeout as delay } from "node:timers/promises";
+import { cache } from "../../gen/messages.js";
 import { CacheError } from "../../model/cache-error.js";
 import { isAccessError } from "../access-errors.js";
 import { type BackoffOptions, backoffDelay } from "../call/retry-policy.js";
 import type { LoadCalls, LoadHome, LoadQuestion } from "./load-calls.js";
-import { type Claim, hit } from "./load-operations.js";
+import type { Claim } from "./load-operations.js";
 import type { LoadSettings } from "./load-options.js";
 import { checkEnds, isInLoader, nameOfLoad } from "./running-loads.js";
-import type { SharedByKey } from "./shared-by-key.js";
+import { distinctName, type SharedByKey } from "./shared-by-key.js";
+
+const { Loader } = cache.v1.GetRequest;
 
 /** Jittered backoff after a node's wait queue was full. */
 const crowdedBackoff: BackoffOptions = { initialMs: 50, maxMs: 1000, random: Math.random };
@@ -32,6 +35,7 @@ export class Claims<Value> {
   readonly #home: LoadHome<Value>;
   readonly #calls: LoadCalls<Value>;
   readonly #scouts: SharedByKey<Promise<unknown>>;
+  readonly #refreshing = new Set<string>();
 
   constructor(home: LoadHome<Value>, calls: LoadCalls<Value>) {
     this.#home = home;
@@ -102,20 +106,22 @@ export class Claims<Value> {
   #send(question: LoadQuestion<Value>, waitMs: number): Promise<Claim<Value> | undefined> {
     const { nearby, parts } = this.#home;
     const timeoutMs = Math.min(parts.settings.timeoutMs, question.settings.hardMs);
-    const reading =
-      waitMs === 0 && !parts.reachability.isDown ? nearby(question.key, timeoutMs) : undefined;
+    // A caller that waits for the refresh of a stale value needs the primary anyway.
+    const loader = question.settings.softMs === 0 ? Loader.TAKES_STALE : Loader.NEEDS_FRESH;
+    const mayBeNear = waitMs === 0 && !parts.reachability.isDown;
+    const reading = mayBeNear ? nearby(question.key, timeoutMs, loader) : undefined;
     if (reading === undefined) return this.#askPrimary(question, waitMs);
     return this.#afterNearby(question, reading);
   }
 
-  /** Uses a hit from a nearby replica. Only a miss goes on to the primary, for the lease. */
+  /** Uses the response of a nearby replica. Only a miss goes on to the primary, for the lease. */
   async #afterNearby(
     question: LoadQuestion<Value>,
-    reading: NonNullable<ReturnType<LoadHome<Value>["nearby"]>>,
+    reading: Promise<Claim<Value>>,
   ): Promise<Claim<Value> | undefined> {
     // If this fails, the claim fails too and reports the reason.
     const read = await reading.catch(() => undefined);
-    if (read?.status === "HIT") return { ...hit, value: read.value };
+    if (read !== undefined && read.status !== "MISS") return read;
     return this.#orWithout(question, () => this.#askPrimary(question, 0));
   }
 
@@ -126,6 +132,19 @@ export class Claims<Value> {
     if (question.settings.strict || !fallback.isOpen) return this.#calls.claim(question, waitMs);
     if (fallback.mayProbe(now())) void this.#probe(question);
     return Promise.resolve(undefined);
+  }
+
+  /**
+   * Asks the primary for the lease to refresh a value that a replica has served stale. undefined if
+   * this client is asking already, or the primary is unavailable. Never rejects.
+   */
+  async toRefresh(question: LoadQuestion<Value>): Promise<Claim<Value> | undefined> {
+    const name = distinctName(question.key);
+    if (this.#refreshing.has(name) || this.#home.parts.fallback.isOpen) return undefined;
+    this.#refreshing.add(name);
+    const claim = await this.#calls.claim(question, 0).catch(() => undefined);
+    this.#refreshing.delete(name);
+    return claim?.token === undefined ? undefined : claim;
   }
 
   /** Records a cache failure before falling back to the origin. @throws if no fallback applies */

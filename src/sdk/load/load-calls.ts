@@ -83,11 +83,15 @@ export type LoadHome<Value> = {
   };
   /** The near cache's value for a key. */
   readonly kept: (key: Key) => { readonly value: unknown } | undefined;
-  /** Reads from a nearby replica, if the namespace allows that; undefined = use the primary. */
+  /**
+   * Reads from a nearby replica, if the namespace allows that; undefined = use the primary.
+   * @param loader the number of GetRequest.Loader
+   */
   readonly nearby: (
     key: Key,
     timeoutMs: number,
-  ) => Promise<{ readonly status: string; readonly value?: Value }> | undefined;
+    loader: number,
+  ) => Promise<Claim<Value>> | undefined;
   /** For how many milliseconds a value that was loaded without the cache may be used. */
   readonly heldMs: () => number;
   /** Whether the namespace's items can always be reloaded from their origin. */

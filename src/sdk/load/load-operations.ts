@@ -31,6 +31,8 @@ export type Claim<Value> = {
   readonly originBusy?: boolean;
   /** With MISS: why this user may read but not store the value. */
   readonly denial?: CacheError;
+  /** With STALE: a replica has answered, and only the primary can grant the lease to refresh it. */
+  readonly needsLease?: boolean;
 };
 
 const plain = new ReplyFrame();
@@ -42,6 +44,14 @@ const statuses: Readonly<Record<number, Claim<unknown>["status"]>> = {
   [Status.NEGATIVE]: "NEGATIVE",
   [Status.LOADING]: "LOADING",
 };
+
+/** The response of a nearby replica as a claim. It never has a lease. */
+export function nearbyClaim<Value>(reply: ReplyFrame, value: Value | undefined): Claim<Value> {
+  const status = statuses[reply.status] ?? "MISS";
+  if (status !== "STALE") return { ...hit, status, value };
+  // With another TTL, it is from a partitioned region, which cannot refresh it.
+  return reply.ttlMs === 0 ? { ...hit, status, value, needsLease: true } : { ...hit, value };
+}
 
 /** Callbacks for claim responses. One object serves all claims of a namespace. */
 export type Claimant<Value> = {

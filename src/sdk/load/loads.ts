@@ -229,6 +229,8 @@ export class Loads<Value> {
       } else if (claim.status === "MISS" || claim.token !== undefined)
         owed.push({ key, at, claim });
     }
+    const stale = keys.filter((_, at) => claims[at]?.needsLease);
+    if (stale.length > 0) void this.#freshOr(0, this.#refreshMany(stale, loader, settings), 0);
     const load = () => this.#loadMany(owed, loader, settings);
     const isWithoutCache = owed.length > 0 && owed.every(({ claim }) => claim === nothing);
     const loading = isWithoutCache ? this.#alone(load, settings) : load();
@@ -325,9 +327,31 @@ export class Loads<Value> {
     }
     const { status, value, token } = claim;
     if (status === "MISS") return this.#loadAndFill(key, loader, settings, { claim, flight });
+    if (claim.needsLease) return this.#freshOr(value, this.#refresh(question, loader), 0);
     if (token === undefined) return value;
     const fresh = this.#loadAndFill(key, loader, settings, { claim, flight });
     return this.#freshOr(value, fresh, status === "STALE" ? settings.softMs : 0);
+  }
+
+  /** Refreshes a value that a replica has served stale, unless another caller does. */
+  async #refresh(question: LoadQuestion<Value>, loader: Loader<Value>): Promise<Value | undefined> {
+    const claim = await this.#claims.toRefresh(question);
+    if (claim === undefined) return undefined;
+    const flight = new Flight<Value | undefined>();
+    return this.#loadAndFill(question.key, loader, question.settings, { claim, flight });
+  }
+
+  /** As {@link #refresh}, with one call of the loader. */
+  async #refreshMany<Name extends Key>(
+    keys: readonly Name[],
+    loader: ManyLoader<Name, Value>,
+    settings: LoadSettings<Value>,
+  ): Promise<unknown> {
+    const asked = keys.map(async (key, at) => {
+      const claim = await this.#claims.toRefresh(questionOf(key, settings));
+      return claim === undefined ? [] : [{ key, at, claim }];
+    });
+    return this.#loadMany((await Promise.all(asked)).flat(), loader, settings);
   }
 
   async #loadAndFill(

@@ -265,11 +265,16 @@ export class RequestStream {
       const refusal = this.#context.guard.mayDo(this.#caller, isLoad ? "write" : "read", namespace);
       if (refusal !== undefined) throw refusal;
       // The log tells of a traced read, which takes the general path.
-      if (this.#operation.traceEnd === 0 && this.#plain.get(tag, namespace, isLoad)) return true;
+      const isPlain = this.#operation.traceEnd === 0 && !(isLoad && this.#isRateDue(namespace));
+      if (isPlain && this.#plain.get(tag, namespace, isLoad)) return true;
     }
     if (!isLoad) return false;
     this.#execute(tag, plainLoad(reader, item, namespace), item.epoch);
     return true;
+  }
+
+  #isRateDue(namespace: string): boolean {
+    return this.#connection.isRateDue(namespace, this.#context.clock.now());
   }
 
   /** Executes a write without rare fields. Returns false if it needs the general path. */
@@ -332,8 +337,9 @@ export class RequestStream {
         return;
       }
       this.#leases.note(request, executed);
-      const loads = request.kind === "load" ? request.namespace : undefined;
-      this.#answer(tag, executed, epoch, loads);
+      const mayLoad =
+        request.kind === "load" || (request.kind === "get" && request.loader !== undefined);
+      this.#answer(tag, executed, epoch, mayLoad ? request.namespace : undefined);
     });
     if (!open.answered) open.at = this.#open.push(open) - 1;
   }
@@ -363,14 +369,17 @@ export class RequestStream {
       const { status, version, achieved } = executed.reply;
       const number = status === "STORED" ? resultStatus.stored : resultStatus.conditionNotMet;
       writeStored(results, tag, number, version, achieved);
-    } else if (isPlainHit(executed.reply, epoch, this.#backend.self)) {
+    } else if (
+      isPlainHit(executed.reply, epoch, this.#backend.self) &&
+      (loads === undefined || !this.#isRateDue(loads))
+    ) {
       const { value: bytes, version, ttlMs = -1, ageMs, near, hot } = executed.reply;
       const hit = { bytes, start: 0, length: bytes.length, version };
       writeHit(results, tag, hit, ttlMs, ageMs, near, this.#plain.takesHints ? hot : undefined);
     } else {
       const result = batchResult(executed.reply, this.#backend.region, this.#plain.takesHints);
       if (loads !== undefined && result.get) {
-        result.get.loadRate = this.#connection.loadRate(loads) ?? 0;
+        result.get.loadRate = this.#connection.loadRate(loads, this.#context.clock.now()) ?? 0;
       }
       results.bytes(0x0a, cache.v1.SessionResult.encode({ tag, ...result }).finish());
     }
