@@ -8,6 +8,7 @@ import { limits } from "../model/limits.js";
 import type { Clock } from "../ports/clock.js";
 import type { Identity } from "../ports/identity.js";
 import type { PeerTransport } from "../ports/peer-transport.js";
+import { LargeMessages, wholeMessageBytesMax } from "./large-messages.js";
 
 /**
  * The outcome of a call. `unsent` = it surely never reached the peer. `timed-out` = no valid
@@ -67,6 +68,7 @@ const methods = [
   "redis-activity",
   "links",
   "data-batch",
+  "message-part",
 ] as const;
 export type CallMethod = (typeof methods)[number];
 
@@ -110,6 +112,7 @@ export class PeerCalls {
   readonly #pending = new Map<number, Pending>();
   /** Timed-out calls whose callers still need a late answer. */
   readonly #belated = new Map<number, Belated>();
+  readonly #large: LargeMessages;
   #lastId: number;
 
   constructor(options: {
@@ -122,6 +125,24 @@ export class PeerCalls {
     // A late answer to an earlier process of this node must not match a new question (I15), so
     // every process starts with a random number.
     this.#lastId = Number.parseInt(options.identity.unique().slice(0, 12), 16);
+    this.#large = new LargeMessages({
+      clock: options.clock,
+      call: (part, done) => {
+        const question = { method: "message-part", decode: () => undefined, ...part } as const;
+        this.call(question, ({ kind }) => done(kind === "answered"));
+      },
+      deliver: (from, kind, payload) =>
+        kind === "call" ? this.receiveCall(from, payload) : this.receiveAnswer(from, payload),
+    });
+    this.serve("message-part", ({ from, payload, reply }) =>
+      this.#large.receive(from, payload, reply),
+    );
+  }
+
+  #send(to: NodeId, kind: "call" | "answer", payload: Uint8Array): boolean {
+    if (payload.length > wholeMessageBytesMax)
+      return this.#large.send(to, ++this.#lastId, kind, payload);
+    return this.#transport.send(to, "bulk", { kind, payload });
   }
 
   /** Sets the server of a method. */
@@ -144,7 +165,7 @@ export class PeerCalls {
     const writer = new Writer(question.payload.length + 24);
     writer.varint(id).u8(methods.indexOf(method)).varint(Math.ceil(remaining));
     const payload = writer.raw(question.payload).finishPooled();
-    if (this.#transport.send(question.to, "bulk", { kind: "call", payload })) return;
+    if (this.#send(question.to, "call", payload)) return;
     this.#pending.delete(id);
     done({ kind: "unsent" });
   }
@@ -159,7 +180,7 @@ export class PeerCalls {
     if (server === undefined) return;
     const reply = (answer: Uint8Array): void => {
       const writer = new Writer(answer.length + 12).varint(id).raw(answer);
-      this.#transport.send(from, "bulk", { kind: "answer", payload: writer.finishPooled() });
+      this.#send(from, "answer", writer.finishPooled());
     };
     server({ from, payload: reader.raw(reader.remaining), remaining, reply });
   }
@@ -190,6 +211,7 @@ export class PeerCalls {
 
   /** Ends calls whose deadline has passed. They are in the order of ids, not of deadlines. */
   tick(now: Instant): void {
+    this.#large.tick(now);
     for (const [id, pending] of this.#pending) {
       if (pending.deadline > now) continue;
       this.#pending.delete(id);

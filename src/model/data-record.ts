@@ -299,7 +299,10 @@ export const dataRecord = union({
    */
   fence: struct({ namespace }),
   /** A group that also changes pages of its items. Used since cluster version 3. */
-  "paged-group": joined(group, struct({ pages: sized(list(pageChange), 0, limits.stepPagesMax) })),
+  "paged-group": joined(
+    group,
+    struct({ pages: sized(list(pageChange), 0, limits.longStepPagesMax) }),
+  ),
   /**
    * Adds to the shard's link log, and trims that to `retainedBytes` (PROTOCOL §20). Used since
    * cluster version 4.

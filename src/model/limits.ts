@@ -55,6 +55,8 @@ export const limits = {
   longStepChangesMax: 65_536,
   /** Pages of large collections that one step may change besides. */
   stepPagesMax: 16_384,
+  /** The same from cluster version 4. */
+  longStepPagesMax: 65_536,
   /** Bytes of keys and values that one step may write: its record must fit into one message. */
   stepBytesMax: 9 * mib,
   /** The same from cluster version 4, which replicates a record in parts: 64 MiB, with overhead. */

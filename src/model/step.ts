@@ -107,6 +107,8 @@ export type StepItems = PlainItems & {
   readonly namespace: { readonly config: StoredConfig };
   /** Whether the program may throw `exceedsSlice` to be run in the background. */
   readonly mayDefer: boolean;
+  /** Whether all nodes accept records of up to `limits.longStepBytesMax`. */
+  readonly hasLargeRecords: boolean;
   /** Whether all nodes know pages. */
   readonly hasPages: boolean;
   /** The pages of the present item; undefined = it has none. */

@@ -18,6 +18,7 @@ export class PrefixedItems implements StepItems {
   readonly now: StepItems["now"];
   readonly last: StepItems["last"];
   readonly hasPages: boolean;
+  readonly hasLargeRecords: boolean;
   readonly mayDefer: boolean;
   readonly hasWaited: boolean;
   readonly expect: StepItems["expect"];
@@ -32,6 +33,7 @@ export class PrefixedItems implements StepItems {
     this.now = items.now;
     this.last = items.last;
     this.hasPages = items.hasPages;
+    this.hasLargeRecords = items.hasLargeRecords;
     this.mayDefer = items.mayDefer;
     this.hasWaited = items.hasWaited;
     this.expect = items.expect && ((keys) => items.expect?.(keys.map((key) => this.#stored(key))));

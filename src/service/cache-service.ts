@@ -363,6 +363,7 @@ export class CacheService {
     const call = {
       deadline: options.deadline,
       longDeadline: longDeadlineOf(ongoing),
+      onLong: () => void extendDeadlines(ongoing),
       now,
       respond,
       isWanted,
@@ -397,6 +398,8 @@ export class CacheService {
   }
 
   #forward(ongoing: RequestContext, shard: Shard, to: NodeId, now: Instant): void {
+    // Its transfer alone may take longer than an ordinary forward.
+    if (valueBytesOf(ongoing.request) > limits.stepBytesMax) extendDeadlines(ongoing);
     // ⚑ forward-has-identity
     if (!isRead(ongoing.request)) this.#mint(ongoing);
     const { attempt, options } = ongoing;

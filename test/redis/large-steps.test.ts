@@ -110,14 +110,27 @@ it("ends the scan of a set that is rebuilt again and again", async () => {
   expect([cursor, seen.size]).toEqual(["0", 1500]);
 });
 
-it("refuses a step whose collections together change more pages than a record holds", async () => {
+it("changes more pages at once than a record of cluster version 3 holds", async () => {
   const lists = ["{q}a", "{q}b"];
   // Each of these elements has a page of its own.
   const some = times(1000, () => "e".repeat(2100));
   for (const list of lists)
     for (let round = 0; round < 17; round++) await redis.rpush(list, ...some);
-  const trims = redis.multi(lists.map((list) => ["ltrim", list, "0", "8599"]));
-  await expect(trims.exec()).rejects.toThrow(/at most 16384 collection pages/);
-  expect(await redis.ltrim("{q}a", 0, 8599)).toBe("OK");
-  expect(await redis.llen("{q}b")).toBe(17_000);
+  await redis.multi(lists.map((list) => ["ltrim", list, "0", "8599"])).exec();
+  expect([await redis.llen("{q}a"), await redis.llen("{q}b")]).toEqual([8600, 8600]);
+});
+
+it("keeps a large sorted set in pages when most of it is removed", async () => {
+  const add = (from: number, count: number) =>
+    redis.zadd("z", ...times(count, (at) => [from + at, `${from + at}`.padEnd(3000)]).flat());
+  await add(0, 3400);
+  await redis.zremrangebyscore("z", 0, 1799);
+  await add(3400, 1800);
+  expect(await redis.zcard("z")).toBe(3400);
+});
+
+it("rejects an operation that writes more than the limit, without effect", async () => {
+  const script = "for i = 1, 11 do redis.call('SETRANGE', KEYS[1] .. i, 8000000, 'x') end";
+  await expect(redis.eval(script, 1, "{w}")).rejects.toThrow(/writes at most 83886080 bytes/);
+  expect(await redis.exists("{w}1")).toBe(0);
 });

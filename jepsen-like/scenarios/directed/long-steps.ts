@@ -151,6 +151,22 @@ const split: Directed = {
   },
 };
 
+const lateSplit: Directed = {
+  name: "long-step-through-late-split",
+  rule: "§16 a local long operation is retried after the deadline of an ordinary request",
+  script(stage) {
+    const { shard, primary } = castOf(stage);
+    const [key] = pairIn(stage, shard);
+    settle(stage);
+    primary.longStepMs = 15_000;
+    const replies = start(stage, primary, [longIncrement(key)]);
+    stage.runFor(6000);
+    primary.longStepMs = 10;
+    stage.split(shard, Math.max(slotOf(utf8(key)), stage.shard(shard).slots.lo + 1));
+    stage.demand(replies() === "1 0", "I29", `an increment during a split gave ${replies()}`);
+  },
+};
+
 const ordered: Directed = {
   name: "queued-steps-in-order",
   rule: "§16 queued steps take effect once and in order, also when a batch gets no response",
@@ -180,5 +196,6 @@ export const longStepScenarios: readonly Directed[] = [
   expiring,
   beside,
   split,
+  lateSplit,
   ordered,
 ];

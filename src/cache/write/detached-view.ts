@@ -120,6 +120,7 @@ class DetachedView implements StepItems {
   readonly last: Sequence;
   readonly hasWaited: boolean;
   readonly hasPages = true;
+  readonly hasLargeRecords = true;
   readonly mayDefer = false;
   readonly expect: (keys: readonly Uint8Array[]) => void;
   readonly #isRead: boolean;
@@ -243,7 +244,7 @@ class DetachedView implements StepItems {
 
   #count(bytes: number): void {
     this.#bytes += bytes;
-    if (this.#bytes > limits.stepBytesMax) throw tooManyBytes();
+    if (this.#bytes > limits.longStepBytesMax) throw tooManyBytes(limits.longStepBytesMax);
   }
 
   #entryOf(key: Uint8Array): Entry {

@@ -27,8 +27,8 @@ export type WrittenPage = { readonly change: PageChange; readonly value: Uint8Ar
 /** Bytes of an edit besides what it adds. */
 const editHeadBytes = 8;
 
-export function tooManyPages(): CacheError {
-  const text = `an atomic operation can change at most ${limits.stepPagesMax} collection pages`;
+export function tooManyPages(pagesMax: number): CacheError {
+  const text = `an atomic operation can change at most ${pagesMax} collection pages`;
   return new CacheError("ITEM_TOO_LARGE", `${text}: change fewer elements at once`);
 }
 
@@ -123,7 +123,7 @@ export class DraftPages implements StepPages {
   #draftOf(page: number): Draft {
     let draft = this.#drafts.get(page);
     if (draft !== undefined) return draft;
-    if (this.#drafts.size >= limits.stepPagesMax) throw tooManyPages();
+    if (this.#drafts.size >= limits.longStepPagesMax) throw tooManyPages(limits.longStepPagesMax);
     const bytes = this.#unchanged(page);
     const charged = bytes === undefined ? 0 : this.#chargeOf(bytes);
     draft = { charged, bytes, edits: bytes === undefined ? undefined : [], editBytes: 0 };

@@ -9,7 +9,7 @@ import type { StepRequest, TtlChoice } from "../../model/data-request.js";
 import { withAlias } from "../../model/empty-key.js";
 import type { Sequence, ShardTime, Slot } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
-import { longStepsSince } from "../../model/long-steps/signals.js";
+import { exceedsSlice, longStepsSince } from "../../model/long-steps/signals.js";
 import { pagesId } from "../../model/page-key.js";
 import { walkEnd } from "../../model/shard-store.js";
 import { slotOf } from "../../model/slot.js";
@@ -84,6 +84,10 @@ export class StepView implements StepItems {
 
   get hasPages(): boolean {
     return this.#decision.state.rules.clusterVersion >= pagesSince;
+  }
+
+  get hasLargeRecords(): boolean {
+    return this.mayDefer;
   }
 
   get mayDefer(): boolean {
@@ -191,7 +195,8 @@ export class StepView implements StepItems {
       }
     }
     // No copy could read a record with more.
-    if (written.length > limits.stepPagesMax) throw tooManyPages();
+    const pagesMax = this.mayDefer ? limits.longStepPagesMax : limits.stepPagesMax;
+    if (written.length > pagesMax) throw tooManyPages(pagesMax);
     return written;
   }
 
@@ -201,8 +206,9 @@ export class StepView implements StepItems {
     for (const change of changes) {
       if (change.kind === "set") for (const tag of change.tags) bytes += utf8Length(tag);
     }
-    if (bytes <= limits.taggedStepBytesMax) return;
-    const text = `an atomic operation writes at most ${limits.taggedStepBytesMax} bytes with tags`;
+    const bytesMax = this.mayDefer ? limits.longStepBytesMax : limits.taggedStepBytesMax;
+    if (bytes <= bytesMax) return;
+    const text = `an atomic operation writes at most ${bytesMax} bytes with tags`;
     throw new CacheError("ITEM_TOO_LARGE", text);
   }
 
@@ -210,7 +216,10 @@ export class StepView implements StepItems {
   #count(bytes: number): void {
     this.#bytes += bytes;
     if (this.#bytes <= limits.stepBytesMax) return;
-    throw tooManyBytes();
+    if (!this.mayDefer) throw tooManyBytes(limits.stepBytesMax);
+    // Only the commit of a long operation brings its own program.
+    if (this.#request.program === undefined) throw exceedsSlice();
+    if (this.#bytes > limits.longStepBytesMax) throw tooManyBytes(limits.longStepBytesMax);
   }
 
   #pagesOf(pages: PagesOf): DraftPages {
@@ -297,11 +306,8 @@ export function sizeOf(change: PageChange): number {
   return change.edits.reduce((sum, { added }) => sum + added.length, key.length);
 }
 
-export function tooManyBytes(): CacheError {
-  return new CacheError(
-    "ITEM_TOO_LARGE",
-    `an atomic operation writes at most ${limits.stepBytesMax} bytes`,
-  );
+export function tooManyBytes(bytesMax: number): CacheError {
+  return new CacheError("ITEM_TOO_LARGE", `an atomic operation writes at most ${bytesMax} bytes`);
 }
 
 export function tooManyKeys(keysMax: number): CacheError {

@@ -55,20 +55,35 @@ function wishOf(words: Args, mayStore: boolean): Wish {
   return wish;
 }
 
-/** The value that a pattern names for an element: of a key, or of a field behind "->". */
-function lookUp(items: Items, pattern: string, element: string): Uint8Array | undefined {
-  if (pattern === "#") return bytesOf(element);
+type Reference = { readonly key: Uint8Array; readonly field: string | undefined };
+
+/** The key that a pattern names for an element, and the field behind "->". */
+function referenceOf(pattern: string, element: string): Reference | undefined {
   const star = pattern.indexOf("*");
   if (star < 0) return undefined;
   const arrow = pattern.indexOf("->", star);
   const hasField = arrow > 0 && arrow + 2 < pattern.length;
   const end = hasField ? arrow : undefined;
   const key = bytesOf(pattern.slice(0, star) + element + pattern.slice(star + 1, end));
-  if (hasField) {
-    if (items.kind(key) !== "hash") return undefined;
-    return items.hash(key).get(pattern.slice(arrow + 2));
-  }
-  return items.kind(key) === "string" ? items.text(key) : undefined;
+  return { key, field: hasField ? pattern.slice(arrow + 2) : undefined };
+}
+
+/** The values that a pattern names for the elements. */
+function lookUp(
+  items: Items,
+  pattern: string,
+  elements: readonly string[],
+): (Uint8Array | undefined)[] {
+  if (pattern === "#") return elements.map(bytesOf);
+  items.work.charge(elements.length);
+  const references = elements.map((one) => referenceOf(pattern, one));
+  items.expect(() => references.flatMap((one) => (one === undefined ? [] : [one.key])));
+  return references.map((one) => {
+    if (one === undefined) return undefined;
+    const { key, field } = one;
+    if (items.kind(key) !== (field === undefined ? "string" : "hash")) return undefined;
+    return field === undefined ? items.text(key) : items.hash(key).get(field);
+  });
 }
 
 function elementsOf(items: Items, key: Uint8Array): string[] {
@@ -92,8 +107,7 @@ function compare<T>(a: T, b: T): number {
 }
 
 function sorted(items: Items, elements: readonly string[], { by, isText }: Wish): string[] {
-  const weights = elements.map((one) => {
-    const weight = by === undefined ? bytesOf(one) : lookUp(items, by, one);
+  const weights = lookUp(items, by ?? "#", elements).map((weight) => {
     if (isText) return weight === undefined ? "" : textOf(weight);
     const failure = "ERR One or more scores can't be converted into double";
     return weight === undefined || weight.length === 0 ? 0 : scoreOf(weight, failure);
@@ -123,9 +137,8 @@ const sort =
       const from = Math.max(0, limit[0]);
       elements = elements.slice(from, limit[1] < 0 ? undefined : from + limit[1]);
     }
-    const values = elements.flatMap((one) =>
-      get.length === 0 ? [bytesOf(one)] : get.map((pattern) => lookUp(items, pattern, one) ?? null),
-    );
+    const columns = (get.length === 0 ? ["#"] : get).map((one) => lookUp(items, one, elements));
+    const values = elements.flatMap((_, at) => columns.map((column) => column[at] ?? null));
     if (store === undefined) return values;
     items.demandSameSlot(key, store);
     items.remove(store);

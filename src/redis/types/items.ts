@@ -45,6 +45,8 @@ import { Work } from "./work.js";
 const wholeBytesMax = 1536;
 /** Below cluster version 4: the most bytes that a collection may have to be brought into pages. */
 const newBytesMax = limits.stepBytesMax * 0.8;
+/** Reading a smaller value is part of a command's usual cost. */
+const chargedBytesMin = 8192;
 
 /** `keep` = as the present value has, or the namespace's default for a new one. */
 export type Ttl = StepWrite["ttl"];
@@ -96,6 +98,7 @@ export class Items {
     | undefined;
   /** The number of the present command. */
   #turn = 0;
+  #charged: Uint8Array | undefined;
   /** Keys by the last command that has read or changed them; undefined = nobody asks for them. */
   readonly #read: Map<string, number> | undefined;
   readonly #changed: Map<string, number> | undefined;
@@ -197,13 +200,18 @@ export class Items {
     return page;
   }
 
+  /** See {@link StepItems.expect}. The keys are computed only if the hint is of use. */
+  expect(keys: () => readonly Uint8Array[]): void {
+    this.#items.expect?.(keys());
+  }
+
   item(key: Uint8Array): StepItem | undefined {
     return this.#items.get(key);
   }
 
   kind(key: Uint8Array): ValueKind | "none" {
-    const item = this.#items.get(key);
-    return item === undefined ? "none" : kindOf(item.value);
+    const value = this.#value(key);
+    return value === undefined ? "none" : kindOf(value);
   }
 
   /** @throws {CommandError} when it is no string */
@@ -391,7 +399,7 @@ export class Items {
       value.length <= wholeBytesMax ||
       (this.#fitsInline(key, value) && form.staysInline?.(value, collection.size) === true) ||
       // One that was stored by an older release may be too large to be rewritten in one step.
-      value.length * form.copies > newBytesMax;
+      (value.length * form.copies > newBytesMax && !this.#items.hasLargeRecords);
     if (isSmall || !this.#items.hasPages) {
       this.put(key, value, "keep");
       return;
@@ -492,8 +500,18 @@ export class Items {
     });
   }
 
-  #valueOf(key: Uint8Array, kind: ValueKind): Uint8Array | undefined {
+  /** The first read of a value copies it. */
+  #value(key: Uint8Array): Uint8Array | undefined {
     const value = this.#items.get(key)?.value;
+    if (value === undefined || value.length < chargedBytesMin || value === this.#charged)
+      return value;
+    this.#charged = value;
+    this.work.chargeBytes(value.length);
+    return value;
+  }
+
+  #valueOf(key: Uint8Array, kind: ValueKind): Uint8Array | undefined {
+    const value = this.#value(key);
     if (value !== undefined && kindOf(value) !== kind) throw new CommandError(wrongType);
     return value;
   }

@@ -10,7 +10,7 @@ import { type Elements, lengthOf } from "./collection-access.js";
 const freeElements = 128;
 
 /** Bytes of elements that a step may read: most are copied, and one may be asked for many times. */
-const bytesMax = 64 * 1024 * 1024;
+const bytesMax = 160 * 1024 * 1024;
 
 /** Elements that a step may process on the main thread. Each takes up to about 10 µs. */
 export const usualSlice = 4096;
@@ -36,6 +36,10 @@ export class Work {
   charge(elements: number): void {
     this.#sliceLeft -= elements;
     if (this.#sliceLeft < 0) throw exceedsSlice();
+  }
+
+  chargeBytes(bytes: number): void {
+    this.charge(bytes / bytesPerElement);
   }
 
   /** Call it when a command has run. */
@@ -66,7 +70,7 @@ export class Work {
   /** Counts bytes of elements before they are copied. @throws {CacheError} see {@link spend} */
   spendBytes(bytes: number): void {
     this.#bytes += bytes;
-    this.charge(bytes / bytesPerElement);
+    this.chargeBytes(bytes);
     if (this.#bytes <= bytesMax) return;
     const text = `ERR the operation reads more than ${bytesMax} bytes, and has had no effect`;
     throw new CacheError("ITEM_TOO_LARGE", `${text}: ${askForLess}`);

@@ -50,7 +50,7 @@ const sections: Readonly<Record<string, readonly (readonly [string, string])[]>>
     ["Lua script size", size(limits.respScriptBytesMax)],
     ["Commands queued by `MULTI`", count(limits.respQueuedCommandsMax)],
     ["Keys changed per atomic operation", count(limits.longStepChangesMax)],
-    ["Keys and values written per atomic operation", size(limits.stepBytesMax)],
+    ["Keys and values written per atomic operation", size(limits.longStepBytesMax)],
     ["Reply size of an atomic operation", size(limits.respReplyBytesMax)],
     ["Reply size that an internal retry can replay", size(limits.stepResultBytesMax)],
     ["Unread output per client, before it is disconnected", size(limits.respUnreadBytesMax)],

@@ -1,0 +1,106 @@
+// Carries a call or a response that fits no peer message as a series of small calls (cluster version
+// 4). Only a few are in flight, so replication and other requests pass in between. If one fails, the
+// whole message is lost, like any other may be.
+
+import { emptyBytes } from "../base/bytes.js";
+import { bytes, counter, message, struct, within, word } from "../base/shape.js";
+import { after, type Instant } from "../base/time.js";
+import type { NodeId } from "../model/ids.js";
+import { limits } from "../model/limits.js";
+import type { Clock } from "../ports/clock.js";
+
+type Kind = "call" | "answer";
+
+/** A larger payload needs this transfer. */
+export const wholeMessageBytesMax = limits.messageBytesMax - 1024;
+const partBytes = 256 * 1024;
+const partsInFlight = 8;
+const partMs = 5000;
+/** Of all messages in each direction. */
+const heldBytesMax = 256 * 1024 * 1024;
+
+const part = message(
+  struct({
+    id: counter(),
+    kind: word<Kind>(["call", "answer"]),
+    offset: counter(),
+    total: within(0, heldBytesMax),
+    bytes,
+  }),
+);
+
+export type LargeMessagesOptions = {
+  readonly clock: Clock;
+  /** Sends a part, and reports whether the peer has responded. */
+  readonly call: (
+    part: { readonly to: NodeId; readonly payload: Uint8Array; readonly deadline: Instant },
+    done: (isAnswered: boolean) => void,
+  ) => void;
+  readonly deliver: (from: NodeId, kind: Kind, payload: Uint8Array) => void;
+};
+
+type Incoming = { readonly whole: Uint8Array; received: number; until: Instant };
+
+export class LargeMessages {
+  readonly #options: LargeMessagesOptions;
+  /** By sender and id. */
+  readonly #incoming = new Map<string, Incoming>();
+  #outgoingBytes = 0;
+
+  constructor(options: LargeMessagesOptions) {
+    this.#options = options;
+  }
+
+  /** @param id unique among this node's messages. False = too many bytes are in flight. */
+  send(to: NodeId, id: number, kind: Kind, whole: Uint8Array): boolean {
+    const { clock, call } = this.#options;
+    const total = whole.length;
+    if (this.#outgoingBytes + total > heldBytesMax) return false;
+    this.#outgoingBytes += total;
+    let [offset, lanes] = [0, partsInFlight];
+    const next = (isAnswered: boolean): void => {
+      if (!isAnswered) offset = total;
+      if (offset >= total) {
+        if (--lanes === 0) this.#outgoingBytes -= total;
+        return;
+      }
+      const some = whole.subarray(offset, offset + partBytes);
+      const payload = part.encode({ id, kind, offset, total, bytes: some }, some.length + 64);
+      offset += some.length;
+      call({ to, payload, deadline: after(clock.now(), partMs) }, next);
+    };
+    for (let lane = 0; lane < partsInFlight; lane++) next(true);
+    return true;
+  }
+
+  /** @throws {DecodeError} when the part or the whole message is malformed */
+  receive(from: NodeId, payload: Uint8Array, reply: (payload: Uint8Array) => void): void {
+    const { id, kind, offset, total, bytes: some } = part.decode(payload);
+    const name = `${id} ${from}`;
+    const incoming =
+      this.#incoming.get(name) ?? (offset === 0 ? this.#begin(name, total) : undefined);
+    if (incoming?.received !== offset || offset + some.length > incoming.whole.length) return;
+    incoming.whole.set(some, offset);
+    incoming.received += some.length;
+    incoming.until = after(this.#options.clock.now(), partMs);
+    reply(emptyBytes);
+    if (incoming.received < incoming.whole.length) return;
+    this.#incoming.delete(name);
+    this.#options.deliver(from, kind, incoming.whole);
+  }
+
+  /** Drops messages whose sender has given up. */
+  tick(now: Instant): void {
+    for (const [name, { until }] of this.#incoming) if (until <= now) this.#incoming.delete(name);
+  }
+
+  #begin(name: string, total: number): Incoming | undefined {
+    let held = total;
+    for (const { whole } of this.#incoming.values()) held += whole.length;
+    if (held > heldBytesMax) return undefined;
+    const until = after(this.#options.clock.now(), partMs);
+    const incoming = { whole: new Uint8Array(total), received: 0, until };
+    this.#incoming.set(name, incoming);
+    return incoming;
+  }
+}
