@@ -16,7 +16,7 @@ const pure = {
   resp: ["ports", "model", "base"],
   changes: ["model", "base"],
   ports: ["model", "base"],
-  driver: ["raft", "control", "replication", "cache", "resp", "ports", "model", "base"],
+  driver: ["compat", "raft", "control", "replication", "cache", "resp", "ports", "model", "base"],
   service: ["driver", "raft", "control", "replication", "cache", "resp", "ports", "model", "base"],
 };
 

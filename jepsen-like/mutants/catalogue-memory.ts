@@ -1,6 +1,6 @@
 // Mutants of the rules for full caches (PROTOCOL §C2).
 
-import { dropped } from "./change.js";
+import { alwaysTrue, dropped, valued } from "./change.js";
 import type { Mutant } from "./mutant.js";
 
 export const memoryMutants: readonly Mutant[] = [
@@ -10,6 +10,102 @@ export const memoryMutants: readonly Mutant[] = [
     at: "reads-are-shared",
     change: dropped,
     scenarios: ["hot-items-after-failover"],
+    seedsMax: 3,
+  },
+  {
+    name: "write-ignores-room",
+    rule: "§C2 a write fits the room on every node of its shard",
+    at: "write-needs-room",
+    change: alwaysTrue,
+    scenarios: ["grant-is-not-heard"],
+    seedsMax: 3,
+  },
+  {
+    name: "room-is-granted-twice",
+    rule: "§C2 grants that may be in force never exceed the free memory",
+    at: "room-is-granted-once",
+    change: valued("Number.POSITIVE_INFINITY"),
+    scenarios: ["grant-is-not-heard"],
+    seedsMax: 3,
+  },
+  {
+    name: "lower-limit-counts-at-once",
+    rule: "§C2 a lower limit frees room only once it is confirmed",
+    at: "lower-limit-is-confirmed",
+    change: valued("sent?.terms.limit ?? report.grown"),
+    scenarios: ["grant-is-not-heard"],
+    seedsMax: 3,
+  },
+  {
+    name: "write-waits-for-a-silent-node",
+    rule: "§C2 no write waits for a node that does not answer",
+    at: "nobody-waits-for-silence",
+    change: dropped,
+    scenarios: ["node-grants-nothing"],
+    seedsMax: 3,
+  },
+  {
+    name: "pinned-takes-reservations",
+    rule: "§C2 unevictable items of the pool leave reservations free",
+    at: "pinned-keeps-out-of-reservations",
+    change: dropped,
+    scenarios: ["pool-beside-reservations"],
+    seedsMax: 3,
+  },
+  {
+    name: "fixed-namespace-pays-first",
+    rule: "§C2 fixed namespaces are evicted only when the pool is used up",
+    at: "pool-pays-first",
+    change: valued("true"),
+    scenarios: ["pool-beside-reservations"],
+    seedsMax: 3,
+  },
+  {
+    name: "largest-namespace-pays",
+    rule: "§C2 the namespace with the most cold data is evicted",
+    at: "cold-namespace-pays",
+    change: valued("sum.bytes"),
+    scenarios: ["hot-tag-beside-a-flood"],
+    seedsMax: 3,
+  },
+  {
+    name: "largest-primary-pays",
+    rule: "§C2 the primary with the most cold data evicts",
+    at: "cold-primary-pays",
+    change: valued("sum(paying, ({ bytes }) => bytes)"),
+    scenarios: ["hot-tag-beside-a-flood"],
+    seedsMax: 3,
+  },
+  {
+    name: "any-shard-is-evicted",
+    rule: "§C2 only shards on a full node are evicted",
+    at: "only-full-nodes-evict",
+    change: valued("true"),
+    scenarios: ["small-node-among-large"],
+    seedsMax: 3,
+  },
+  {
+    name: "replica-is-filled-at-once",
+    rule: "§C2 a replica is filled once its node has room",
+    at: "room-before-filling",
+    change: valued("true"),
+    scenarios: ["replica-joins-a-full-node"],
+    seedsMax: 3,
+  },
+  {
+    name: "room-is-made-in-vain",
+    rule: "§C2 nothing is evicted for a replica that cannot fit",
+    at: "no-room-for-the-hopeless",
+    change: valued("true"),
+    scenarios: ["replica-can-never-fit"],
+    seedsMax: 3,
+  },
+  {
+    name: "lasting-item-is-evicted",
+    rule: "§C2 volatile policies evict only items with a TTL",
+    at: "lasting-is-not-evicted",
+    change: valued("false"),
+    scenarios: ["volatile-keeps-lasting-items"],
     seedsMax: 3,
   },
 ];

@@ -7,6 +7,7 @@ import { defaultRaftConfig, type RaftConfig } from "../../src/raft/config.js";
 import type { ClusterKnobs } from "../world/sim/sim-cluster.js";
 import { firstRelease } from "../world/sim/sim-network.js";
 import { type FaultName, faultNames } from "./faults.js";
+import { fullNodeBytes } from "./memory-workload.js";
 import { type WorkloadKnobs, workloadNamespaces } from "./workload.js";
 
 export type PlannedFault = {
@@ -91,11 +92,20 @@ export function planOf(seed: number, overrides: PlanOverrides = {}): Plan {
     loaders: random.pick([0, 0, 2, 3]),
     redisClients: new Random(seed ^ 0x7ed15).pick([0, 0, 2, 3]),
   };
-  const plan = overrides.only === undefined ? withMerges(drawn) : drawn;
+  let plan = overrides.only === undefined ? withMerges(drawn) : drawn;
   // Some clusters begin with the older release, and are upgraded if the seed says so.
   if (random.chance(0.2)) return { ...plan, knobs: { ...plan.knobs, release: firstRelease } };
+  if (overrides.only === undefined && new Random(seed ^ 0xf010).chance(0.2))
+    plan = withFullNodes(plan);
   // In most runs, no wait for a stopped node would ever end.
   return random.chance(0.5) ? { ...plan, returnWaitMs: random.pick([0, 2000, 6000]) } : plan;
+}
+
+/** The plan with small nodes, which the memory workload keeps full. */
+export function withFullNodes(plan: Plan): Plan {
+  const lastNodeBytes = new Random(plan.seed ^ 0xf012).pick(fullNodeBytes.last);
+  const { release: _, ...knobs } = plan.knobs;
+  return { ...plan, knobs: { ...knobs, nodeBytes: fullNodeBytes.usual, lastNodeBytes } };
 }
 
 const mergeFaults: readonly FaultName[] = ["merge-shards", "merge-storm"];

@@ -3,7 +3,7 @@
 
 import { directedScenarios } from "./directed/all.js";
 import { faultNames } from "./faults.js";
-import { type Plan, planOf } from "./plan.js";
+import { type Plan, planOf, withFullNodes } from "./plan.js";
 import { spreadOut } from "./region-plan.js";
 import { type Scenario, scenarios } from "./scenarios.js";
 import { workloadNamespaces } from "./workload.js";
@@ -23,7 +23,8 @@ export function planOfScenario(scenario: Scenario, seed: number): Plan {
   const { namespaces, faults, loaders = 0, redisClients = 0, hasRegions = false } = scenario;
   const only = faultNames.filter((name) => faults?.test(name) ?? true);
   const drawn = planOf(seed, faults === undefined ? {} : { only });
-  const plan = hasRegions ? spreadOut(drawn) : drawn;
+  const filled = scenario.isFull ? withFullNodes(drawn) : drawn;
+  const plan = hasRegions ? spreadOut(filled) : filled;
   if (namespaces === undefined) return plan;
   const weights = workloadNamespaces.map(({ name }, index) =>
     namespaces.includes(name) ? (plan.workload.weights[index] ?? 1) : 0,

@@ -5,6 +5,7 @@ import { Random } from "../../src/base/random.js";
 import { instant } from "../../src/base/time.js";
 import type { HandOverRecord, Operations } from "../../src/control/state/operation.js";
 import type { SettingsChange } from "../../src/model/cluster-settings.js";
+import { grantsSince } from "../../src/model/memory/room.js";
 import { slotOf } from "../../src/model/slot.js";
 import { operationText } from "../history.js";
 import { checkAdminHistory } from "../invariants/admin-model.js";
@@ -20,6 +21,7 @@ import { availabilityOf, type FaultSpan, type SeedAvailability } from "./availab
 import { type Coverage, coverageOf } from "./coverage.js";
 import { faults } from "./faults.js";
 import { Load } from "./load.js";
+import { MemoryLoad, memoryNamespaces } from "./memory-workload.js";
 import type { Plan } from "./plan.js";
 import { RedisLoad, redisNamespace, redisVersionNeeded } from "./redis-workload.js";
 import { configOf, isInsync, MixedWorkload, workloadNamespaces } from "./workload.js";
@@ -87,6 +89,7 @@ class Run {
   readonly #workload: MixedWorkload;
   readonly #load: Load;
   readonly #redis: RedisLoad | undefined;
+  readonly #memory: MemoryLoad | undefined;
   readonly #counts: Record<string, number> = {};
   readonly #spans: FaultSpan[] = [];
   readonly #undo = new Set<() => void>();
@@ -113,6 +116,8 @@ class Run {
     const { operators = 0, watchers = 0, nearCaches = 0, loaders = 0 } = plan;
     const asking = { clients, thinkMsMax, operators, watchers, nearCaches, loaders };
     this.#load = new Load({ cluster: this.#cluster, workload: this.#workload, ...asking });
+    const isFull = knobs.nodeBytes !== undefined;
+    this.#memory = isFull ? new MemoryLoad(this.#cluster, new Random(seed ^ 0xf011)) : undefined;
     const hasRedis = (plan.redisClients ?? 0) > 0 && knobs.release === undefined;
     this.#redis = hasRedis ? new RedisLoad(this.#cluster, new Random(seed ^ 0x7ed16)) : undefined;
   }
@@ -121,12 +126,14 @@ class Run {
     const cluster = this.#cluster;
     cluster.bootAll();
     this.#until("boot", bootMsMax, () => missingForLiveness(cluster));
+    if (this.#memory !== undefined) this.#awaitVersion(grantsSince);
     this.#createNamespaces();
     this.#spreadOut();
     const { returnWaitMs } = this.#plan;
     if (returnWaitMs !== undefined) this.#changeSettings({ returnWaitMs }, 3);
     if (this.#redis !== undefined) this.#awaitVersion(redisVersionNeeded);
     this.#load.start();
+    this.#memory?.start();
     this.#redis?.start(this.#plan.redisClients ?? 0, this.#plan.thinkMsMax + 300);
     this.#planFaults();
     cluster.runFor(this.#plan.faultsMs);
@@ -135,10 +142,12 @@ class Run {
     // A process that stood still learns only now that its disk was full, and stops.
     cluster.bootAll();
     this.#load.stop();
+    this.#memory?.stop();
     this.#redis?.stop();
     this.#until("clients", 10_000, () => this.#load.busy() ?? this.#redis?.busy());
     const limitMs = this.#plan.knobs.regions === undefined ? healMsMax : regionsHealMsMax;
     this.#until("heal", limitMs, () => missingForLiveness(cluster));
+    this.#memory?.check();
     this.#freshWrites();
     this.#finalReads();
     this.#redis?.readAll();
@@ -195,6 +204,7 @@ class Run {
     const namespaces = workloadNamespaces.map((one) => ({ name: one.name, config: configOf(one) }));
     if ((this.#plan.loaders ?? 0) > 0) namespaces.push(this.#loadedNamespace());
     if (this.#redis !== undefined) namespaces.push(redisNamespace);
+    if (this.#memory !== undefined) namespaces.push(...memoryNamespaces);
     for (const { name, config } of namespaces) {
       let created = false;
       const running = [...cluster.nodes.values()][0]?.running;

@@ -11,6 +11,8 @@ export type Scenario = {
   readonly faults?: RegExp;
   /** Whether the simulated cluster spans regions, which fail as a whole beside other faults. */
   readonly hasRegions?: boolean;
+  /** Whether the simulated nodes are small and kept full; otherwise the seed decides in the swarm. */
+  readonly isFull?: boolean;
   /** Callers of getOrLoad in the simulated world; if all namespaces are used, the seed decides. */
   readonly loaders?: number;
   /** The same for clients of the Redis workload. */
@@ -62,6 +64,12 @@ export const scenarios: readonly Scenario[] = [
     summary: "simulated Redis transactions, scripts, waits and stream groups; linearizable",
     namespaces: ["strict"],
     redisClients: 3,
+  },
+  {
+    name: "full",
+    summary:
+      "all workloads on simulated nodes that skewed caches keep full, beside unevictable data",
+    isFull: true,
   },
   { name: "expiry", summary: "items die by their TTL and not before", namespaces: ["mortal"] },
   {

@@ -75,8 +75,15 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} is low on memory and evicts before namespaces reach their limits"
+          summary: "{{ $labels.instance }} lacks the memory for its reservations or replicas"
           runbook: Add a node, or lower the memory limits (`cachectl namespace set NAME max_bytes=…`).
+      - alert: HoldfastNamespaceNearlyFull
+        expr: holdfast_unevictable_ratio > 0.9
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "A namespace on {{ $labels.instance }} is {{ $value | humanizePercentage }} full of data that cannot be evicted"
+          runbook: Find it with `cachectl memory`. Raise its max_bytes, add a node, or delete data before writes fail with OUT_OF_MEMORY.
       - alert: HoldfastSlowDisk
         expr: histogram_quantile(0.99, sum by (le, instance) (rate(holdfast_raft_sync_seconds_bucket[5m]))) > 0.25
         for: 10m

@@ -1,16 +1,16 @@
 // The cache engine of a node. It opens and drops the stores of its shards, which share its memory.
 
 import { assert } from "../base/assert.js";
+import { nextAllowance } from "../compat/allowances.js";
 import { spokenVersions } from "../model/cluster-version.js";
 import type { NamespaceId, Sequence, ShardId, ShardTime } from "../model/ids.js";
 import { defaultNamespaceConfig } from "../model/namespace-config.js";
 import type { CacheEngine, ShardStore } from "../model/shard-store.js";
 import type { StepProgram } from "../model/step.js";
-import { allowanceFor, leastAllowance } from "./budget/allowance.js";
 import { type Amount, less, limitsOf, nothing, unlimited } from "./budget/shared-budget.js";
 import { type CacheLimits, type CacheRules, defaultCacheLimits } from "./limits.js";
 import type { ArenaOptions } from "./memory/arena.js";
-import { NodeMemory } from "./node-memory.js";
+import { itemsPart, NodeMemory } from "./node-memory.js";
 import { PastCounts } from "./past-counts.js";
 import type { Holder } from "./shard-state.js";
 import { CacheShardStore } from "./shard-store.js";
@@ -30,9 +30,6 @@ export type CacheEngineOptions = {
 
 /** Items of a split or merged store that one maintenance step moves to their shard. */
 const movedPerStep = 256;
-
-/** The factor by which the allowance of the shards grows or shrinks from one call to the next. */
-const allowanceStep = 1.02;
 
 /** An engine without any store. */
 export function createCacheEngine(options: CacheEngineOptions = {}): CacheEngine {
@@ -100,8 +97,23 @@ export function createCacheEngine(options: CacheEngineOptions = {}): CacheEngine
     bytesUsed: () => memory.bytes,
     bytesHeld: () => memory.heldBytes,
     segmentsHeld: () => memory.segments.count - 1,
+    unevictableRatio: () => memory.budgets.unevictableRatio(),
+    setPool: (weights) => memory.budgets.setPool(weights),
+    capacity(passedMs, memoryBytes) {
+      const capacity = Math.floor(Math.min(memory.bytesMax(), memoryBytes * itemsPart));
+      memory.heat.sizeFor(capacity);
+      memory.heat.pass(passedMs);
+      return capacity;
+    },
     allowance(isRoomAwaited) {
-      allowance = nextAllowance(allowance, { memory, stores, isRoomAwaited });
+      const holdings = () => [...stores.values()].flatMap((store) => store.holdings());
+      const { bytes } = memory;
+      allowance = nextAllowance(allowance, {
+        bytes,
+        bytesMax: memory.bytesMax(),
+        holdings,
+        isRoomAwaited,
+      });
       return allowance;
     },
     tidy() {
@@ -128,7 +140,7 @@ function emptyStore(options: CacheEngineOptions): ShardStore {
   return store;
 }
 
-function storeOf(stores: Contents["stores"], shard: ShardId): CacheShardStore {
+function storeOf(stores: Stores, shard: ShardId): CacheShardStore {
   const store = stores.get(shard);
   assert(store !== undefined, () => `shard ${shard} has a store`);
   return store;
@@ -139,7 +151,7 @@ function storeOf(stores: Contents["stores"], shard: ShardId): CacheShardStore {
  * must fit into the room that the node's copies have, whoever leads them. Those that are still on
  * the disk may bring all the rest of the namespace.
  */
-function spareOf(stores: Contents["stores"], id: NamespaceId, areCopiesAwaited: boolean): Amount {
+function spareOf(stores: Stores, id: NamespaceId, areCopiesAwaited: boolean): Amount {
   const [share, held] = [{ ...nothing }, { ...nothing }];
   let limits = nothing;
   for (const store of stores.values()) {
@@ -156,22 +168,4 @@ function spareOf(stores: Contents["stores"], id: NamespaceId, areCopiesAwaited: 
   return less(areCopiesAwaited ? limits : share, held);
 }
 
-type Contents = {
-  readonly memory: NodeMemory;
-  readonly stores: ReadonlyMap<ShardId, CacheShardStore>;
-  readonly isRoomAwaited: boolean;
-};
-
-function nextAllowance(allowance: number, { memory, stores, isRoomAwaited }: Contents): number {
-  const bytesMax = memory.bytesMax();
-  if (allowance === 1 && !isRoomAwaited && memory.bytes <= bytesMax) return 1;
-  const holdings = [...stores.values()].flatMap((store) => store.holdings());
-  const isFull = memory.bytes > bytesMax;
-  const fair = allowanceFor(holdings, bytesMax, allowance);
-  // Grow slowly, since freed memory is about to be used again. A copy that did not fit is not
-  // counted yet, so shrink until it fits.
-  // Shards that have more than their shares may fill the memory although all shares fit.
-  return isRoomAwaited || isFull
-    ? Math.max(leastAllowance, Math.min(fair, allowance / allowanceStep))
-    : Math.min(fair, allowance * allowanceStep);
-}
+type Stores = ReadonlyMap<ShardId, CacheShardStore>;

@@ -8,6 +8,7 @@ import { mayBePageKey } from "../model/page-key.js";
 import { noClient, type PlainItem } from "../model/plain-item.js";
 import type { Eviction } from "../model/shard-store.js";
 import { type Demand, evictionsFor, noEvictions, noItems } from "./budget/budget.js";
+import { hasNodeRoom } from "./budget/node-room.js";
 import { nothing } from "./budget/shared-budget.js";
 import { type Handle, none } from "./eviction/item-access.js";
 import { plainFootprint } from "./footprint.js";
@@ -55,10 +56,11 @@ export function decidePlain(state: ShardState, item: PlainItem): readonly Evicti
   }
   const bytes = plainFootprint(keyLength + valueLength);
   if (namespace.budget.wanted !== nothing || !namespace.admits(bytes)) return undefined;
-  const evictions = namespace.hasSpare(bytes)
-    ? noEvictions
-    : evictionsFor(state, namespace, demandOf(state, item, bytes, present));
-  if (typeof evictions === "string" || namespace.ownWanted > 0) return undefined;
+  const evictions =
+    namespace.hasSpare(bytes) && hasNodeRoom(state, namespace, bytes)
+      ? noEvictions
+      : evictionsFor(state, namespace, demandOf(state, item, bytes, present));
+  if (typeof evictions === "string") return undefined;
   const { ttl, ttlJitterPct: jitterPct, time: now, stamp: last } = item;
   const concern = item.writeConcern ?? config.writeConcern;
   item.insync =
@@ -77,9 +79,13 @@ export function decidePlain(state: ShardState, item: PlainItem): readonly Evicti
 
 function demandOf(state: ShardState, item: PlainItem, bytes: number, present: Handle): Demand {
   const now = item.time;
-  if (present === none) return { growth: { bytes, items: 1 }, replaced: noItems, now };
-  const growth = { bytes: bytes - state.items.bytes(present), items: 0 };
-  return { growth, replaced: [present], now };
+  const isNew = present === none;
+  const growth = {
+    bytes: isNew ? bytes : bytes - state.items.bytes(present),
+    items: isNew ? 1 : 0,
+  };
+  // The expiry is not known yet. The general path decides exactly if this is refused.
+  return { growth, replaced: isNew ? noItems : [present], now, largest: bytes, isLasting: true };
 }
 
 /**

@@ -8,10 +8,24 @@ export class LargeSizes {
   readonly sizes = new Map<number, number>();
   /** Σ of them. */
   bytes = 0;
+  /** No item is larger. */
+  bound = 0;
+  #isBoundExact = true;
+
+  /** The size of the largest item. Rarely, this takes a look at all of them. */
+  largest(): number {
+    if (this.#isBoundExact) return this.bound;
+    this.#isBoundExact = true;
+    this.bound = 0;
+    for (const bytes of this.sizes.values()) this.bound = Math.max(this.bound, bytes);
+    return this.bound;
+  }
 
   /** An item has another footprint. 0 = it was not there, or is gone. */
   change(hash: number, before: number, after: number): void {
     if (before < largeItemBytes && after < largeItemBytes) return;
+    if (after >= this.bound) this.bound = after;
+    else if (before >= this.bound) this.#isBoundExact = false;
     this.bytes -= this.sizes.get(hash) ?? 0;
     if (after < largeItemBytes) {
       this.sizes.delete(hash);

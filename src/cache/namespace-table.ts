@@ -5,7 +5,8 @@ import type { NamespaceId, Sequence } from "../model/ids.js";
 import type { ResolvedNamespace } from "../model/shard-store.js";
 import { type NamespaceStats, noCounts } from "../model/statistics/namespace-stats.js";
 import { Budget, shareOf } from "./budget/shared-budget.js";
-import { Namespace, type Surroundings } from "./namespace.js";
+import { Namespace } from "./namespace.js";
+import type { ShardState } from "./shard-state.js";
 
 /** An unused namespace without items or other state. Immutable. */
 type Idle = {
@@ -31,7 +32,7 @@ function statsOfUnused(view: ResolvedNamespace): NamespaceStats {
 
 /** The namespaces of a shard. Each is built on first use. */
 export class NamespaceTable {
-  readonly #surroundings: Surroundings;
+  readonly #surroundings: ShardState;
   readonly #idle = new Map<NamespaceId, Idle>();
   readonly #used = new Map<NamespaceId, Namespace>();
   /** The newest namespace with each name, since names may be reused. */
@@ -45,7 +46,7 @@ export class NamespaceTable {
   /** The last of `#used` that was asked for. Most requests are for the same one. */
   #recent: Namespace | undefined = undefined;
 
-  constructor(surroundings: Surroundings) {
+  constructor(surroundings: ShardState) {
     this.#surroundings = surroundings;
   }
 

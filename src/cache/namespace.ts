@@ -6,8 +6,8 @@ import { hashIn } from "../base/hash.js";
 import type { ValueOf } from "../base/shape.js";
 import { isLockInUse } from "../model/coordination/coordinate.js";
 import type { namespaceSettings } from "../model/data-record.js";
-import type { NamespaceId, Sequence, ShardId, ShardTime } from "../model/ids.js";
-import type { EvictionPolicy, StoredConfig } from "../model/namespace-config.js";
+import type { NamespaceId, Sequence, ShardTime } from "../model/ids.js";
+import { type EvictionPolicy, isVolatile, type StoredConfig } from "../model/namespace-config.js";
 import type { PlainItem } from "../model/plain-item.js";
 import type { ResolvedNamespace } from "../model/shard-store.js";
 import {
@@ -16,7 +16,6 @@ import {
   type NamespaceStats,
   noCounts,
 } from "../model/statistics/namespace-stats.js";
-import { ShardMaximum } from "./budget/shard-maximum.js";
 import { type Amount, Budget, limitsOf, shareOf } from "./budget/shared-budget.js";
 import type { CurveSampler } from "./curve/curve-sampler.js";
 import { type Handle, none } from "./eviction/item-access.js";
@@ -27,7 +26,7 @@ import type { ItemLayout } from "./item/item-layout.js";
 import { seedOf } from "./key-hash.js";
 import { LargeSizes } from "./large-sizes.js";
 import type { NodeMemory } from "./node-memory.js";
-import type { TagStamps } from "./tags/tag-stamps.js";
+import type { ShardState } from "./shard-state.js";
 
 /**
  * An order with so many items hears only one use in 32 while less than this part of its budget is
@@ -37,21 +36,11 @@ const sampledItemsMin = 128;
 const roomyPart = 1 / 4;
 const sampledPolicies: ReadonlySet<EvictionPolicy> = new Set(["adaptive", "none"]);
 
-/** How much of the node's order is evicted until a shard that was full is like the others. */
-const turnedParts = { alone: 1 / 4, exempt: 1 / 2 };
-
 /** Above the size of any lock, even with a full queue. Larger values are not inspected. */
 const lockBytesMax = 512 * 1024;
 
 /** The part of a CONFIG record that a namespace keeps. */
 export type NamespaceSettings = ValueOf<typeof namespaceSettings>;
-
-/** The state that a shard's namespaces share. */
-export type Surroundings = {
-  readonly shard: ShardId;
-  readonly memory: NodeMemory;
-  readonly tags: TagStamps;
-};
 
 export class Namespace {
   readonly id: NamespaceId;
@@ -66,7 +55,8 @@ export class Namespace {
   pageOwner = 0;
   /** Whether its shard has to check if it exceeds its share. */
   isSuspect = false;
-  readonly #shard: ShardId;
+  /** The replica that it belongs to. */
+  readonly host: ShardState;
   readonly #memory: NodeMemory;
   readonly #items: ItemLayout;
   #settings: ResolvedNamespace;
@@ -75,10 +65,6 @@ export class Namespace {
   #chance = 0;
   #leads = false;
   #mayEvict = true;
-  /** See {@link rankAlone}. */
-  #isAlone = false;
-  /** The evictions of the node's order when it last had its maximum; undefined = long ago. */
-  #fullAt: number | undefined = undefined;
   /** Its estimated part of the items that wait, as its budget counts it. */
   readonly #awaited = { bytes: 0, items: 0 };
   /** After a split or merge: the namespaces that wait for its items. */
@@ -88,20 +74,18 @@ export class Namespace {
    * invalidated ones, since a copy may have to undo the record and keep them.
    */
   droppedAt = 0 as Sequence;
-  /** The part of its share that the nodes' memory allows; see allowance.ts. */
+  /** The part of its share that the nodes' memory allows; see compat/allowances.ts. */
   allowance = 1;
   /** Its share, as far as that goes. */
   share: Amount;
-  /** The most that it may have, if other shards leave that much of the common budget. */
-  bytesMax = 0;
-  readonly #maximum = new ShardMaximum();
-  /** The room below `bytesMax` that a refused write waits for, in bytes. */
-  ownWanted = 0;
   /** Where its items count: its own budget, or the common one of the shards that the node leads. */
   budget: Budget;
   items = 0;
   /** Σ footprint. */
   bytes = 0;
+  /** The same for the items without a TTL, and an estimate for those that were read recently. */
+  lastingBytes = 0;
+  hotBytes = 0;
   readonly large = new LargeSizes();
   /** Counters since the copy was opened. Present contents are counted separately. */
   readonly counts: { -readonly [name in keyof NamespaceCounts]: number } = { ...noCounts };
@@ -110,8 +94,9 @@ export class Namespace {
   /** After a split or merge: where its items wait, and this shard's estimated part of them. */
   waiting: { readonly among: readonly Namespace[]; readonly part: number } | undefined = undefined;
 
-  constructor(id: NamespaceId, settings: NamespaceSettings, { shard, memory, tags }: Surroundings) {
-    this.#shard = shard;
+  constructor(id: NamespaceId, settings: NamespaceSettings, host: ShardState) {
+    const { memory, tags } = host;
+    this.host = host;
     this.id = id;
     this.seed = seedOf(id);
     this.stamps = new InvalidationStamps(this, tags);
@@ -123,7 +108,6 @@ export class Namespace {
     this.order.configure(settings.version, settings.config.eviction);
     this.budget = new Budget(id, false);
     this.share = shareOf(this.#settings, 1);
-    this.bytesMax = this.#maximum.bytes(this.#settings, 1);
     this.budget.count(this.share, 1);
     this.budget.members.add(this);
   }
@@ -141,29 +125,35 @@ export class Namespace {
     return this.config.eviction !== "none";
   }
 
+  /** Whether only items with a TTL may be evicted. */
+  get isVolatile(): boolean {
+    return isVolatile(this.config.eviction);
+  }
+
+  /** Whether it can be full of items that may not be evicted. */
+  get mayRefuse(): boolean {
+    return !this.evicts || this.isVolatile;
+  }
+
+  /** Whether such items take memory of the pool, on a primary. */
+  get mayPinPool(): boolean {
+    return this.budget.weight > 0 && this.mayRefuse;
+  }
+
+  evictableBytes(): number {
+    if (!this.evicts) return 0;
+    const pinned = this.isVolatile ? this.lastingBytes : this.host.dirty.sizeOf(this.id).bytes;
+    return Math.max(0, this.heldBytes() - pinned);
+  }
+
   /** Applies a newer config. A change of policy keeps the items and their order. */
   configure(settings: NamespaceSettings): void {
     const { eviction } = settings.config;
-    this.#followMaximum();
-    this.#maximum.noteSurplus(this.heldBytes());
     this.budget.followLimits(limitsOf(this.config), limitsOf(settings.config));
     this.order.configure(settings.version, eviction);
     this.#settings = this.#memory.views.shared({ id: this.id, ...settings });
     this.#maySample = sampledPolicies.has(eviction);
     this.allow(this.allowance);
-  }
-
-  /** Learns its maximum from what its primary has sent. */
-  #followMaximum(): void {
-    if (this.#leads || this.waiting !== undefined) return;
-    this.#maximum.follow(this.#settings, this.bytes);
-    this.allow(this.allowance);
-  }
-
-  /** How many of its bytes count for the maximum of the shards that a split or merge makes. */
-  #bequest(): number {
-    this.#followMaximum();
-    return Math.min(this.bytes, this.#maximum.bytes(this.#settings, 1));
   }
 
   /** Limits it to this part of its share. A namespace that never evicts keeps all of it. */
@@ -172,7 +162,6 @@ export class Namespace {
     budget.count(this.share, -1);
     this.allowance = part;
     this.share = shareOf(this.#settings, part);
-    this.bytesMax = this.#maximum.bytes(this.#settings, part);
     budget.count(this.share, 1);
   }
 
@@ -180,10 +169,10 @@ export class Namespace {
   moveTo(budget: Budget): void {
     this.#countHeld(-this.heldItems(), -this.heldBytes());
     this.budget.count(this.share, -1);
-    this.ownWanted = 0;
     this.budget.members.delete(this);
     this.budget = budget;
     budget.members.add(this);
+    budget.largestBound = Math.max(budget.largestBound, this.large.bound);
     budget.count(this.share, 1);
     this.#countHeld(this.heldItems(), this.heldBytes());
     this.#tellOrder();
@@ -194,44 +183,14 @@ export class Namespace {
    * @param mayEvict whether it may log records, too
    */
   lead(leads: boolean, mayEvict: boolean): void {
-    if (leads) this.#followMaximum();
-    else if (this.#leads) this.#maximum.noteSurplus(this.heldBytes());
     this.#leads = leads;
     this.#mayEvict = mayEvict;
-    this.#isAlone &&= leads;
-    if (!leads) this.#fullAt = undefined;
     this.#tellOrder();
-  }
-
-  /**
-   * Ranks its items by themselves, since it has the most that one shard may. In the node's order,
-   * each write would have to pass the colder items of all others.
-   */
-  rankAlone(): void {
-    this.#fullAt = this.#memory.orderOf(this.id)?.evictions ?? 0;
-    if (this.#isAlone) return;
-    this.#isAlone = true;
-    this.#tellOrder();
-  }
-
-  /**
-   * Whether it gives nothing for the writes of others, since it was at its maximum a short time
-   * ago. Towards the end of that, the items that are used go back to the node's order.
-   */
-  isExempt(): boolean {
-    if (this.#fullAt === undefined) return false;
-    const { evictions, order } = this.order.node;
-    const turned = (evictions - this.#fullAt) / Math.max(1, order.size);
-    if (turned < turnedParts.alone) return true;
-    this.#isAlone = false;
-    this.#tellOrder();
-    if (turned >= turnedParts.exempt) this.#fullAt = undefined;
-    return this.#fullAt !== undefined;
   }
 
   #tellOrder(): void {
     const { order } = this;
-    const shares = this.#leads && !this.#isAlone;
+    const shares = this.#leads;
     if (order.shares && !shares && order.shared > 0) this.#memory.withdrawAll(this.owner);
     order.setRole(shares, this.budget.isCommon && this.#mayEvict);
   }
@@ -249,13 +208,6 @@ export class Namespace {
     this.waiting = waiting;
     for (const source of waiting?.among ?? []) source.#heirs.push(this);
     this.#countAwaited();
-    if (waiting === undefined) {
-      this.#maximum.noteSurplus(this.bytes);
-      return;
-    }
-    const inherited = waiting.among.reduce((sum, source) => sum + source.#bequest(), 0);
-    this.#maximum.fit(this.#settings, inherited);
-    this.allow(this.allowance);
   }
 
   #countAwaited(): void {
@@ -344,7 +296,9 @@ export class Namespace {
     this.noteUse(item);
     this.counts.hits++;
     this.#items.noteRead(item);
-    this.#memory.reads.note(this.#shard, hash, this.#items.bytes(item));
+    const bytes = this.#items.bytes(item);
+    this.#memory.reads.note(this.host.shard, hash, bytes);
+    this.#memory.heat.read(this, hash, bytes);
     this.sampler?.read(this, hash, item, now);
   }
 
@@ -363,11 +317,8 @@ export class Namespace {
     if (maxItemBytes > 0 && maxItemBytes < bytes) {
       return { bytes: maxItemBytes, limit: "max_item_bytes" };
     }
-    const short = this.allowance < 1 ? " under memory pressure" : "";
-    if (isCommon && this.bytesMax < bytes) {
-      return { bytes: this.bytesMax, limit: `the per-shard limit of max_bytes${short}` };
-    }
     if (isCommon) return { bytes, limit: "max_bytes" };
+    const short = this.allowance < 1 ? " under memory pressure" : "";
     return { bytes, limit: `the shard's share of max_bytes${short}` };
   }
 
@@ -381,9 +332,9 @@ export class Namespace {
 
   /** Whether an item of so many bytes surely fits, whatever it replaces and whoever else writes. */
   hasSpare(bytes: number): boolean {
-    const { held, share } = this.budget;
-    if (this.waiting !== undefined || this.ownWanted > 0 || this.config.maxItems > 0) return false;
-    return held.bytes + bytes <= share.bytes && this.bytes + bytes <= this.bytesMax;
+    const { held, share, weight } = this.budget;
+    if (this.waiting !== undefined || this.config.maxItems > 0) return false;
+    return weight === 100 || held.bytes + bytes <= share.bytes;
   }
 
   /** Σ footprint, including the estimated part of the items that wait. */
@@ -418,17 +369,7 @@ export class Namespace {
   /** Whether items must leave, so that a budget is kept or a waiting write fits. */
   isCrowded(): boolean {
     const { bytes, items } = this.budget.surplus(this.config.maxItems > 0);
-    return this.evicts && (bytes > 0 || items > 0 || this.ownSurplus() > 0);
-  }
-
-  /** Bytes that must leave so that it keeps its own maximum, and a waiting write fits below. */
-  ownSurplus(): number {
-    // While items wait, nobody knows what it has.
-    if (this.waiting !== undefined && this.budget.isCommon) return 0;
-    const surplus = this.heldBytes() - this.bytesMax;
-    // The room is there, or the write has become too large for any amount of it.
-    if (surplus + this.ownWanted <= 0 || this.ownWanted > this.bytesMax) this.ownWanted = 0;
-    return surplus + this.ownWanted;
+    return this.evicts && (bytes > 0 || items > 0);
   }
 
   /** Records how long a load took. */
@@ -457,7 +398,8 @@ export class Namespace {
     const { budget } = this;
     const isLimited = this.config.maxItems > 0;
     const isOver = isLimited && budget.held.items > budget.itemsMax;
-    if (isOver || budget.held.bytes > budget.share.bytes) counts.evictedByShrinking++;
+    const isShrunk = budget.weight < 100 && budget.held.bytes > budget.share.bytes;
+    if (isOver || isShrunk) counts.evictedByShrinking++;
     else if (isLimited && budget.held.items >= budget.itemsMax) counts.evictedForItems++;
     else counts.evictedForBytes++;
     counts.evictedAgeMs += ageMs;
@@ -468,10 +410,13 @@ export class Namespace {
     this.order.checkInvariants(items);
     assert(this.items === items.length, "the namespace counts its items");
     let bytes = 0;
+    let lasting = 0;
     for (const item of items) {
+      if (this.#items.expiresAt(item) === 0) lasting += this.#items.bytes(item);
       assert(this.#items.owner(item) === this.owner, "an item knows its namespace");
       bytes += this.#items.bytes(item);
     }
+    assert(lasting === this.lastingBytes, "the namespace counts the bytes without a TTL");
     assert(bytes === this.bytes, () => `Σ footprint is ${bytes}, accounted ${this.bytes}`);
   }
 }

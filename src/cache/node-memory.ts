@@ -3,6 +3,7 @@
 
 import { assert } from "../base/assert.js";
 import type { NamespaceId, Sequence } from "../model/ids.js";
+import { Heat } from "./budget/heat.js";
 import { CommonBudgets } from "./budget/shared-budget.js";
 import { CurveSamplers } from "./curve/curve-samplers.js";
 import { type Handle, none } from "./eviction/item-access.js";
@@ -42,7 +43,7 @@ export type NewItem = {
 type Remains = { readonly index: HashIndex; readonly owners: readonly number[]; at: number };
 
 /** The part of memory for items. The rest allows for fragmentation (PROTOCOL §C2: 12 %). */
-const itemsPart = 1 / 1.12;
+export const itemsPart = 1 / 1.12;
 /** If memory runs out nevertheless, items may use this part of what they used then. */
 const partOnceFull = 0.95;
 /** When this part of memory is in use, new items need space that others have freed. */
@@ -81,6 +82,7 @@ export class NodeMemory {
   copies = 0;
   readonly tags = new TagNames();
   readonly budgets = new CommonBudgets();
+  readonly heat = new Heat();
   readonly reads = new ReadSamples();
   readonly samplers: CurveSamplers;
   readonly #arena: Arena;
@@ -110,6 +112,11 @@ export class NodeMemory {
     this.#bytesMax = this.#arenaBytesMax * itemsPart;
     this.layout = new ItemLayout(this.#arena);
     this.samplers = new CurveSamplers(this.layout);
+  }
+
+  /** Whether the items exceed the limit that {@link bytesMax} returned last. */
+  get isOverfull(): boolean {
+    return this.bytes > this.#bytesMax;
   }
 
   /** The memory held for items and tags, free space included. */

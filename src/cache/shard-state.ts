@@ -8,6 +8,7 @@ import { TagFloors } from "../compat/tag-floors.js";
 import type { PagesOf } from "../model/data-record.js";
 import type { NamespaceId, Sequence, ShardId, ShardTime } from "../model/ids.js";
 import type { ItemCursor } from "../model/item-run.js";
+import type { RoomAccount } from "../model/memory/room.js";
 import { isPageKey } from "../model/page-key.js";
 import type { PlainItem } from "../model/plain-item.js";
 import { type RemovalCause, walkEnd } from "../model/shard-store.js";
@@ -60,6 +61,8 @@ export type StateBasis = Pick<ShardState, "shard" | "limits" | "memory" | "rules
 /** Items that one step looks at to take some out of the node's order. */
 const withdrawalStep = 1024;
 
+const noAccounts: readonly RoomAccount[] = [];
+
 export class ShardState {
   readonly shard: ShardId;
   readonly limits: CacheLimits;
@@ -94,6 +97,8 @@ export class ShardState {
   counts = true;
   /** Whether this copy leads the shard, so that its items count in the node's common budgets. */
   leads = false;
+  /** As primary: its room on each node with a replica, this one last. */
+  accounts: readonly RoomAccount[] = noAccounts;
   /** Whether it is being handed over, so that no record may follow. */
   isReleased = false;
   /** The last record before it began to lead. Another copy answered the reads until then. */
@@ -296,6 +301,8 @@ export class ShardState {
     const hasExpiry = items.expiresAt(present) !== 0;
     if (hasExpiry) this.announce(present, undefined, time);
     items.overwriteSame(present, plain);
+    if (hasExpiry !== (expiresAt !== 0))
+      this.#countLasting(namespace, (hasExpiry ? 1 : -1) * items.bytes(present));
     if (hasExpiry || expiresAt !== 0) this.index.expiresAt(plain.hash, present, expiresAt);
     namespace.noteUse(present);
     namespace.sampler?.written(namespace, plain.hash >>> 0, present, time);
@@ -316,12 +323,15 @@ export class ShardState {
       const item = this.#add(namespace, key, hash, fields, version);
       if (!this.isPage(namespace, item)) namespace.order.seed(item, frequency);
     } else {
-      this.#replace(namespace, present, key, hash, fields, version);
+      const item = this.#replace(namespace, present, key, hash, fields, version);
+      if (!this.isPage(namespace, item)) namespace.order.hit(item);
     }
   }
 
   touch(namespace: Namespace, item: Handle, expiresAt: ShardTime): void {
+    const lasting = this.#lastingBytes(item);
     this.items.setExpiresAt(item, expiresAt);
+    this.#countLasting(namespace, this.#lastingBytes(item) - lasting);
     const hash = this.items.keyHash(item);
     this.index.expiresAt(hash, item, this.items.endsAt(item));
     namespace.order.hit(item);
@@ -415,10 +425,16 @@ export class ShardState {
     const writtenAt = (this.writtenAt(item) + (retimed?.behindMs ?? 0)) as ShardTime;
     to.#timesOf(version, item).note(version, writtenAt);
     if (!isPage) from.order.hand(item, namespace.order);
+    // The item stays on the same nodes, whichever shard has it.
+    const [accounts, theirs] = [this.accounts, to.accounts];
+    this.accounts = noAccounts;
+    to.accounts = noAccounts;
     this.#leave(from, item);
     if (retimed !== undefined) this.items.setExpiresAt(item, retimed.expiresAt);
     this.items.setOwner(item, isPage ? namespace.pageOwner : namespace.owner);
     to.#enter(namespace, item, hash, leftAt);
+    this.accounts = accounts;
+    to.accounts = theirs;
     if (pages !== undefined) to.pages.claim(namespace, pages, this.items.key(item));
     return true;
   }
@@ -613,6 +629,7 @@ export class ShardState {
       return;
     }
     this.#account(namespace, hash, 0, this.items.bytes(item));
+    this.#countLasting(namespace, this.#lastingBytes(item));
   }
 
   #leave(namespace: Namespace, item: Handle): void {
@@ -625,6 +642,7 @@ export class ShardState {
     const pages = this.#pagesOf(item);
     if (pages !== undefined) this.pages.release(pages, this.items.key(item), this.last);
     this.#account(namespace, hash, this.items.bytes(item), 0);
+    this.#countLasting(namespace, -this.#lastingBytes(item));
   }
 
   #pagesOf(item: Handle): PagesOf | undefined {
@@ -645,6 +663,7 @@ export class ShardState {
     const isPage = this.isPage(namespace, present);
     const pages = this.#pagesOf(present);
     const before = items.bytes(present);
+    const lasting = this.#lastingBytes(present);
     const end = endOf(fields);
     const expires = end !== 0 || items.endsAt(present) !== 0;
     let item = present;
@@ -669,6 +688,7 @@ export class ShardState {
     const grown = items.bytes(item) - before;
     if (grown !== 0) namespace.order.grew(item, grown);
     this.#account(namespace, hash, before, before + grown);
+    this.#countLasting(namespace, this.#lastingBytes(item) - lasting);
     return item;
   }
 
@@ -677,8 +697,27 @@ export class ShardState {
     const bytes = after - before;
     namespace.grow(Math.sign(after) - Math.sign(before), bytes);
     namespace.large.change(hash, before, after);
+    const { budget, large } = namespace;
+    if (large.bound > budget.largestBound) budget.largestBound = large.bound;
     this.memory.bytes += bytes;
+    this.memory.heat.resized(namespace, hash, before, after);
+    const { accounts } = this;
+    const pinned = budget.weight > 0 && !namespace.evicts ? bytes : 0;
+    for (let at = 0; at < accounts.length; at++) {
+      accounts[at]!.grown += bytes;
+      accounts[at]!.pinned += pinned;
+    }
     if (bytes > 0) this.suspects.add(namespace);
+  }
+
+  #lastingBytes(item: Handle): number {
+    return this.items.expiresAt(item) === 0 ? this.items.bytes(item) : 0;
+  }
+
+  #countLasting(namespace: Namespace, bytes: number): void {
+    namespace.lastingBytes += bytes;
+    if (namespace.budget.weight === 0 || !namespace.isVolatile) return;
+    for (const account of this.accounts) account.pinned += bytes;
   }
 }
 

@@ -3,6 +3,7 @@
 import { assert } from "../base/assert.js";
 import { Reader } from "../base/binary.js";
 import { hash32 } from "../base/hash.js";
+import type { Holding } from "../compat/allowances.js";
 import type {
   ConfigRecord,
   DataRecord,
@@ -12,6 +13,7 @@ import type {
 } from "../model/data-record.js";
 import type { NamespaceId, Sequence, ShardId, ShardTime, Slot } from "../model/ids.js";
 import { ItemCursor, type ItemRun } from "../model/item-run.js";
+import type { RoomAccount, ShardUsage } from "../model/memory/room.js";
 import { isPageKey } from "../model/page-key.js";
 import { PlainItem } from "../model/plain-item.js";
 import type { Merge, SlotRange } from "../model/shard-map.js";
@@ -41,8 +43,8 @@ import type { SampledItem, Steps } from "../model/statistics/item-sample.js";
 import type { NamespaceStats } from "../model/statistics/namespace-stats.js";
 import type { StepProgram } from "../model/step.js";
 import { applyRecord } from "./apply.js";
-import type { Holding } from "./budget/allowance.js";
 import { overflow } from "./budget/budget.js";
+import { usageOf } from "./budget/node-room.js";
 import type { Amount } from "./budget/shared-budget.js";
 import { digestOf } from "./digest.js";
 import { type Handle, none } from "./eviction/item-access.js";
@@ -159,7 +161,9 @@ export class CacheShardStore implements ShardStore {
       state.itemsAt(hash, found);
       for (const item of found) {
         const namespace = state.ownerOf(item);
-        if (!state.isPage(namespace, item)) namespace.order.hit(item);
+        if (state.isPage(namespace, item)) continue;
+        namespace.order.hit(item);
+        state.memory.heat.read(namespace, hash, state.items.bytes(item));
       }
     }
   }
@@ -273,7 +277,7 @@ export class CacheShardStore implements ShardStore {
     if (!mayExceedBudget(record)) return;
     // The primary may have freed more dead items than this copy so far.
     const namespace = this.#state.used(record.namespace);
-    if (namespace?.overBudget()) this.#sweeper.relieve();
+    if (namespace?.overBudget() || this.#state.memory.isOverfull) this.#sweeper.relieve();
   }
 
   expiryDue(now: ShardTime): boolean {
@@ -451,6 +455,15 @@ export class CacheShardStore implements ShardStore {
     this.#state.chooseBudgets();
   }
 
+  chargeTo(accounts: readonly RoomAccount[]): void {
+    this.#state.accounts = accounts;
+  }
+
+  usage(): ShardUsage {
+    // Items that are aside are mostly taken back, in place of new ones.
+    return usageOf(this.#aside === undefined ? [this.#state] : [this.#state, this.#aside]);
+  }
+
   allow(part: number): void {
     this.#state.namespaces.allow(part);
     this.#state.suspects.addAll();
@@ -489,6 +502,7 @@ export class CacheShardStore implements ShardStore {
       store.#state.dirty = left.dirty.within(slots);
       store.#state.counts = left.counts;
       store.#state.leads = left.leads;
+      store.#state.accounts = left.accounts;
       store.#state.isReleased = left.isReleased;
       store.#state.ledSince = left.ledSince;
       store.#sweeper.restart();

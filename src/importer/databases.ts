@@ -15,9 +15,6 @@ export type DatabaseChoice = {
   readonly namespace?: string | undefined;
 };
 
-/** The share of the memory that the Redis door gives a database, too. */
-const partPct = "25";
-
 /** @throws {CacheError} ORIGIN_FAILED when it cannot be reached, or refuses the importer */
 export async function openOld(old: OldAddress, database: number): Promise<RedisServer> {
   const server = new RedisServer(old.address, oldDial(old, database));
@@ -47,8 +44,13 @@ export async function createDatabase(
   phase: ImportPhase,
 ): Promise<void> {
   const name = `db${database}`;
-  const events = namespaceOf(await admin.namespaces(), 0)?.config.keyspaceEvents ?? "none";
-  const config = { redis_db: String(database), max_bytes_pct: partPct, keyspace_events: events };
+  const first = namespaceOf(await admin.namespaces(), 0)?.config;
+  const config = {
+    redis_db: String(database),
+    max_bytes: "auto",
+    keyspace_events: first?.keyspaceEvents ?? "none",
+    eviction: first?.eviction ?? "adaptive",
+  };
   await admin.createNamespace(name, { ...config, import: phase }).catch(async (error: unknown) => {
     // Another importer may have been faster.
     if (namespaceOf(await admin.namespaces(), database)?.name !== name) throw error;

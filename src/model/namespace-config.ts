@@ -15,7 +15,20 @@ import type { ClusterVersion } from "./cluster-version.js";
 import { limits } from "./limits.js";
 
 /** How items are chosen for eviction. `none` rejects writes instead. */
-export type EvictionPolicy = "lru" | "lfu" | "tinylfu" | "s3fifo" | "adaptive" | "none";
+export type EvictionPolicy =
+  | "lru"
+  | "lfu"
+  | "tinylfu"
+  | "s3fifo"
+  | "adaptive"
+  | "none"
+  | "volatile-lru"
+  | "volatile-lfu";
+
+/** Whether a policy evicts only items with a TTL. */
+export function isVolatile(policy: EvictionPolicy): boolean {
+  return policy === "volatile-lru" || policy === "volatile-lfu";
+}
 
 /** When a write is acknowledged (PROTOCOL §5). */
 export type WriteConcern = "async" | "coherent" | "insync";
@@ -108,8 +121,9 @@ const mib = 1024 * 1024;
 const firstSettings = {
   eviction: choice<EvictionPolicy>(
     "eviction",
-    ["lru", "lfu", "tinylfu", "s3fifo", "adaptive", "none"],
+    ["lru", "lfu", "tinylfu", "s3fifo", "adaptive", "none", "volatile-lru", "volatile-lfu"],
     {
+      later: { "volatile-lru": 4, "volatile-lfu": 4 },
       default: "adaptive",
       help: "eviction policy; `none` rejects writes when the namespace is full",
     },
@@ -270,7 +284,7 @@ const laterSettings = {
     noneAllowed: true,
     default: 0,
     since: 3,
-    help: "set `max_bytes` to this percentage of unreserved memory; `max_bytes=auto` is 100",
+    help: "use up to this percentage of the pool of unreserved memory; `max_bytes=auto` is 100",
   }),
   oneSlot: toggle("one_slot", {
     default: false,

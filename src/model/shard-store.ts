@@ -27,6 +27,7 @@ import type {
 } from "./data-request.js";
 import type { NamespaceId, Sequence, ShardId, ShardTime, Slot } from "./ids.js";
 import type { ItemRun } from "./item-run.js";
+import type { RoomAccount, ShardUsage } from "./memory/room.js";
 import type { NamespaceConfig } from "./namespace-config.js";
 import type { PlainItem } from "./plain-item.js";
 import type { Merge, MergedPart, SlotRange } from "./shard-map.js";
@@ -407,9 +408,12 @@ export type ShardStore = {
    * @param isReleased whether a hand-over has begun, so that no other shard may evict its items
    */
   countFor(leads: boolean, isReleased?: boolean): void;
+  /** As primary: its room on each node with a replica, this node last. Otherwise none. */
+  chargeTo(accounts: readonly RoomAccount[]): void;
+  usage(): ShardUsage;
   /**
-   * Limits {@link evaluate} and {@link overflow} to this part of the shares, above 0 and at most 1,
-   * because the node of some copy is short of memory. New namespaces have to be told again.
+   * Before cluster version 4: limits {@link evaluate} and {@link overflow} to this part of the shares,
+   * above 0 and at most 1, because the node of some copy is short of memory.
    */
   allow(part: number): void;
   /** Checks every internal invariant. @throws {AssertionError} naming the broken one */
@@ -484,8 +488,18 @@ export type CacheEngine = {
    */
   reassign(change: () => void, areCopiesAwaited: boolean): boolean;
   endOverdrafts(): void;
+  /** How far the fullest namespace of the primaries here is filled with unevictable items, 0 to 1. */
+  unevictableRatio(): number;
+  /** Sets the namespaces that share the nodes' free memory, with their `max_bytes_pct`. */
+  setPool(weights: ReadonlyMap<NamespaceId, number>): void;
   /**
-   * The part of their shares that the shards here may fill so that all fit into memory: 1 unless
+   * The bytes that items may be charged here at present. Call it a few times a second.
+   * @param passedMs since the last call
+   * @param memoryBytes the memory that the node has announced
+   */
+  capacity(passedMs: number, memoryBytes: number): number;
+  /**
+   * Before cluster version 4: the part of their shares that the shards here may fill so that all fit into memory: 1 unless
    * memory is short. Call it a few times a second.
    * @param isRoomAwaited whether a copy did not fit and will be tried again
    */

@@ -35,7 +35,10 @@ export const metricHelp: Readonly<Record<string, string>> = {
   holdfast_lost_writes: "Writes known to be lost in failovers; the same on every node.",
   holdfast_malformed_messages_total: "Peer messages that could not be decoded.",
   holdfast_map_version: "Version of the shard map that this node has applied.",
-  holdfast_memory_allowance: "Usable fraction of shard budgets; below 1 under memory pressure.",
+  holdfast_memory_allowance:
+    "Fraction of its reservations and replicas that the node has memory for; 1 when healthy.",
+  holdfast_unevictable_ratio:
+    "Unevictable data of the fullest namespace on the node, as a fraction of its limit. At 1, writes are rejected.",
   holdfast_memory_bytes: "Bytes that this node may use for items (--memory).",
   holdfast_namespace_budget_bytes: "The share of max_bytes available to this node's replicas.",
   holdfast_origin_changes_total: "Changed rows in mapped tables that this worker has read.",

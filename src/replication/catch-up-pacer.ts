@@ -1,6 +1,8 @@
 // Limits the catch-up data that one process sends, over all its shards. Otherwise a node that
 // became primary of everything would encode the whole cache at once and lose its leases.
 
+import type { NodeId, ShardId } from "../model/ids.js";
+
 /** Bytes between two refills, each 25 ms. */
 export type CatchUpPace = {
   /** For a catch-up that begins: many shards may begin at once. */
@@ -31,6 +33,8 @@ export class CatchUpPacer {
   /** Up to here refills grow fast: what was left after the last strain. */
   #harmless: number;
   #isUsed = false;
+  /** Whether a node has no room yet for its replica of a shard. */
+  isPaused: (node: NodeId, shard: ShardId) => boolean = () => false;
 
   constructor(pace = usualPace) {
     this.#pace = pace;

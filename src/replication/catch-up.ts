@@ -64,7 +64,7 @@ export function sendTables(progress: CopyProgress, context: CatchUpContext, full
 export function sendChunks(progress: CopyProgress, context: CatchUpContext): void {
   const { copy, outbox, head, time, now, chunkBytes, pacer } = context;
   while (progress.walkSent < walkEnd && progress.chunksInFlight < chunksInFlightMax) {
-    if (!pacer.open) return;
+    if (!pacer.open || pacer.isPaused(progress.member.node, head.shard)) return;
     const from = progress.walkSent;
     const other = progress.kept?.at(from, now);
     if (other === "awaited") return;

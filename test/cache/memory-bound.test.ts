@@ -4,7 +4,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { utf8 } from "../../src/base/bytes.js";
-import { allowanceFor, type Holding } from "../../src/cache/budget/allowance.js";
+import { allowanceFor, type Holding } from "../../src/compat/allowances.js";
 import type { DataRecord } from "../../src/model/data-record.js";
 import { namespaceId, sequence, shardId, shardTime } from "../../src/model/ids.js";
 import { LoneShard } from "./lone-shard.js";

@@ -45,11 +45,11 @@ describe("the order of a node", () => {
     expect(world.held().items).toBe(1600);
   });
 
-  it("stores an item above the node's part while only its own shard has others", () => {
+  it("stores an item above the node's part beside the few others of its shard", () => {
     const world = new World(20, { maxBytes: 12 * mib }, 1 / 3);
     for (const key of keys("k", 100)) world.set(5, key, 4000);
     expect(world.set(5, "large", 8 * mib)).toBe("apply");
-    expect(world.held().items).toBe(1);
+    expect(world.held().items).toBe(101);
   });
 
   it.each(["released", "backup"] as const)("evicts nothing of a %s copy", (role) => {
@@ -166,13 +166,11 @@ describe("the order of a node", () => {
     expect(world.evicted).toEqual(keys("c", 390, 1000));
   });
 
-  it("lets a shard at its own maximum evict its coldest, and leaves the others alone", () => {
+  it("evicts nothing while one shard has nearly all of the budget", () => {
     const world = new World(64, { maxBytes: 128 * mib, eviction: "lru" });
     for (const [at, key] of keys("other", 6300).entries()) world.set(1 + (at % 63), key, 10);
     for (const key of keys("k", 2000)) expect(world.set(0, key, 60_000)).toBe("apply");
-    const { items } = world.held(0);
-    expect(world.evicted.every((key) => key.startsWith("k"))).toBe(true);
-    expect(keys("k", items, 2000 - items).every((key) => world.has(0, key))).toBe(true);
+    expect(world.evicted).toEqual([]);
   });
 
   it("frees the tables of a promoted copy's own order with its last item", () => {
@@ -191,7 +189,7 @@ describe("the order of a node", () => {
     expect([order.shared, order.tableBytes]).toEqual([5000, 0]);
   });
 
-  it("takes nothing from a busy shard because it once had its maximum", () => {
+  it("takes no hot items from a shard because it is the largest", () => {
     const world = new World(16, { maxBytes: 64 * mib, eviction: "lru" });
     for (const key of keys("k", 700)) world.set(0, key, 60_000);
     const hot = keys("k", 400, 300);

@@ -58,7 +58,7 @@ describe("pages", () => {
     shard.store.checkInvariants();
   });
 
-  it("cannot make their item larger than one shard may be, where it would be evicted", () => {
+  it("cannot make their item larger than max_bytes, where it would be evicted", () => {
     const mib = 1024 * 1024;
     let count = 0;
     const steps: StepProgram = (payload, items) => {
@@ -68,12 +68,12 @@ describe("pages", () => {
       items.set(key, key, { ttl: "none", tags: [], pages });
       return key;
     };
-    const config = { shareBytes: 10 * mib, config: { maxBytes: 160 * mib } };
+    const config = { shareBytes: 10 * mib, config: { maxBytes: 40 * mib } };
     const shard = shardWith({ steps, config });
     shard.store.countFor(true);
     const grow = step("{k}a");
     while (count < 50) shard.send(grow);
-    expect(shard.refusal(grow)).toMatch(/ITEM_TOO_LARGE.*per-shard limit.* 41943040 bytes/);
+    expect(shard.refusal(grow)).toMatch(/ITEM_TOO_LARGE.*max_bytes, 41943040 bytes/);
     expect(shard.store.overflow(10)).toEqual([]);
     expect(shard.stats()?.bytes).toBeGreaterThan(36 * mib);
   });

@@ -1,7 +1,7 @@
 // The memory that shards may fill while some process is short of it: the least of all who have a
 // copy.
 import { expect, it } from "vitest";
-import { Allowances } from "../../src/driver/shard/allowances.js";
+import { Allowances } from "../../src/compat/allowances.js";
 import { incarnation, nodeId } from "../../src/model/ids.js";
 
 const copies = ["n1", "n2", "n3"].map((id) => ({ node: nodeId(id), incarnation: incarnation(1) }));

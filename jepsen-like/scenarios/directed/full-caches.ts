@@ -1,8 +1,91 @@
 // Scripts of caches that are full: which items stay, and that no node is overfilled (PROTOCOL §C2).
 
+import { settingsForLease } from "../../../src/model/settings.js";
+import { copiesOf } from "../../../src/model/shard-map.js";
+import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
 import { castOf } from "./parts.js";
 import type { Stage } from "./stage.js";
+
+const mib = 1024 ** 2;
+const valueBytes = 16_000;
+/** So many values fit a node of 1 MiB. */
+const perMib = 56;
+const twoCopies = { ...settingsForLease(1000), copies: 2 };
+const pool = { max_bytes: "auto", eviction: "lru" };
+
+type Batch = {
+  readonly namespace: string;
+  readonly count: number;
+  /** The shards that the keys are in, in turn. Default: all. */
+  readonly shards?: readonly number[];
+  readonly ttlMs?: number;
+};
+
+/** Writes values, eight at a time, and never lets a node fill up. Returns the keys that were stored. */
+function tryToWrite(stage: Stage, { namespace, count, ttlMs, ...batch }: Batch): string[] {
+  const { shards = stage.cluster.control.newest.shards.map(({ id }) => id) } = batch;
+  const stored: string[] = [];
+  for (let from = 0; from < count; from += 8) {
+    const writes = Array.from({ length: Math.min(8, count - from) }, (_, at) => {
+      const shard = shards[(from + at) % shards.length] ?? 0;
+      const value = stage.value();
+      const action = {
+        f: "set",
+        value: value.padEnd(valueBytes, "."),
+        ...(ttlMs && { ttlMs }),
+      } as const;
+      return stage.begin({
+        namespace,
+        key: stage.keyIn(shard, value),
+        action,
+        at: [stage.primary(shard)],
+      });
+    });
+    stage.eventually(
+      "the end of some writes",
+      () => isWithinMemory(stage) && writes.every(({ done }) => done),
+    );
+    for (const { operation } of writes) if (operation.ending === "ok") stored.push(operation.key);
+  }
+  return stored;
+}
+
+function write(stage: Stage, batch: Batch): string[] {
+  const keys = tryToWrite(stage, batch);
+  const text = `${keys.length} of ${batch.count} writes to ${batch.namespace} succeeded`;
+  stage.demand(keys.length === batch.count, "I22", text);
+  return keys;
+}
+
+function isWithinMemory(stage: Stage): true {
+  for (const { id, running } of stage.cluster.nodes.values()) {
+    for (const { shard, replica } of running?.driver.copies() ?? []) {
+      stage.demand(!replica.lacksRoom, "I41", `${id} has run out of memory for shard ${shard}`);
+    }
+  }
+  return true;
+}
+
+function demandKept(stage: Stage, namespace: string, keys: readonly string[], lostMax = 0): void {
+  const at = [...stage.cluster.nodes.values()].filter(({ running }) => running !== undefined);
+  const lost = keys.filter((key) => stage.get(key, { namespace, at }) === undefined).length;
+  stage.demand(
+    lost <= lostMax,
+    "I42",
+    `${lost} of ${keys.length} items of ${namespace} were evicted`,
+  );
+}
+
+function shardsOn(stage: Stage, node: SimNode, isThere = true): number[] {
+  return stage.cluster.control.newest.shards
+    .filter((shard) => copiesOf(shard).some((member) => member.node === node.id) === isThere)
+    .map(({ id }) => id);
+}
+
+function shardLedBy(stage: Stage, node: SimNode): number {
+  return stage.shardWhere(({ primary }) => primary?.node === node.id).id;
+}
 
 function create(stage: Stage, name: string, config: Record<string, string>): void {
   const isDone = stage.admin(stage.leader(), `namespace ${name}`, (admin, options, done) => {
@@ -33,4 +116,160 @@ const readsSurviveFailover: Directed = {
   },
 };
 
-export const fullCacheScenarios: readonly Directed[] = [readsSurviveFailover];
+const unheardGrant: Directed = {
+  name: "grant-is-not-heard",
+  rule: "§C2 room is granted again only after its holder has confirmed the lower limit",
+  knobs: { lastNodeBytes: mib },
+  script(stage) {
+    create(stage, "pages", pool);
+    const [deaf, busy, small] = [stage.node(1), stage.node(2), stage.node(3)];
+    stage.hold({ from: small, to: deaf, kind: "memory" });
+    write(stage, { namespace: "pages", count: 2 * perMib, shards: [shardLedBy(stage, busy)] });
+    write(stage, { namespace: "pages", count: 16, shards: [shardLedBy(stage, deaf)] });
+    stage.runFor(100);
+    isWithinMemory(stage);
+  },
+};
+
+const silentNode: Directed = {
+  name: "node-grants-nothing",
+  rule: "§C2 no write waits for a node that does not answer",
+  knobs: { lastNodeBytes: mib },
+  script(stage) {
+    create(stage, "pages", pool);
+    stage.drop({ from: stage.node(3), kind: "memory" });
+    write(stage, { namespace: "pages", count: 32, shards: [shardLedBy(stage, stage.node(1))] });
+  },
+};
+
+const reservations: Directed = {
+  name: "pool-beside-reservations",
+  rule: "§C2 the pool uses unused reservations, and gives them back",
+  knobs: { nodeBytes: mib },
+  script(stage) {
+    create(stage, "fixed", { max_bytes: "1mb", eviction: "lru" });
+    create(stage, "pages", pool);
+    create(stage, "jobs", { ...pool, eviction: "none" });
+    demandKept(stage, "pages", write(stage, { namespace: "pages", count: 40 }));
+    const fixed = write(stage, { namespace: "fixed", count: 18 });
+    write(stage, { namespace: "pages", count: perMib });
+    const jobs = tryToWrite(stage, { namespace: "jobs", count: perMib });
+    fixed.push(...write(stage, { namespace: "fixed", count: 9 }));
+    demandKept(stage, "fixed", fixed);
+    demandKept(stage, "jobs", jobs);
+  },
+};
+
+const hotBesideFlood: Directed = {
+  name: "hot-tag-beside-a-flood",
+  rule: "§C2 cold data goes first, whichever namespace or primary has most",
+  knobs: { nodeBytes: 2 * mib },
+  script(stage) {
+    create(stage, "shop", pool);
+    create(stage, "pages", pool);
+    // The hot shard takes its room from data that other primaries have left behind.
+    write(stage, { namespace: "pages", count: 2 * perMib });
+    const hot: string[] = [];
+    for (let round = 0; round < 15; round++) {
+      hot.push(...write(stage, { namespace: "shop", count: 4, shards: [0] }));
+      demandKept(stage, "shop", hot.slice(-4));
+      stage.runFor(300);
+    }
+    for (let round = 0; round < 6; round++) {
+      write(stage, { namespace: "pages", count: 24 });
+      stage.runFor(300);
+    }
+    // Its new items look cold until they are read, and LRU then evicts an old one.
+    demandKept(stage, "shop", hot, 3);
+  },
+};
+
+const smallAmongLarge: Directed = {
+  name: "small-node-among-large",
+  rule: "§C2 a full node evicts nothing from shards whose nodes have room",
+  knobs: { shards: 12, settings: twoCopies, lastNodeBytes: mib },
+  script(stage) {
+    create(stage, "pages", pool);
+    const small = stage.node(3);
+    const old = write(stage, {
+      namespace: "pages",
+      count: 16,
+      shards: shardsOn(stage, small, false),
+    });
+    write(stage, { namespace: "pages", count: 2 * perMib, shards: shardsOn(stage, small) });
+    demandKept(stage, "pages", old);
+  },
+};
+
+const replacement: Directed = {
+  name: "replica-joins-a-full-node",
+  rule: "§C2 a replica is filled once its node has made room",
+  knobs: { shards: 6, settings: twoCopies, nodeBytes: mib },
+  script(stage) {
+    create(stage, "pages", pool);
+    write(stage, { namespace: "pages", count: 2 * perMib });
+    const hot = write(stage, { namespace: "pages", count: 12 });
+    demandKept(stage, "pages", hot);
+    stage.runFor(600);
+    const lost = stage.others(stage.leader())[0] ?? stage.node(3);
+    stage.kill(lost);
+    const isRestored = (): boolean =>
+      stage.cluster.control.newest.shards.every(
+        ({ inSync }) => inSync.filter(({ node }) => node !== lost.id).length === 2,
+      );
+    stage.eventually("all replicas", () => isWithinMemory(stage) && isRestored(), 60_000);
+    demandKept(stage, "pages", hot);
+  },
+};
+
+const hopeless: Directed = {
+  name: "replica-can-never-fit",
+  rule: "§C2 nothing is evicted for a replica whose unevictable items do not fit",
+  knobs: { shards: 6, settings: twoCopies, lastNodeBytes: mib },
+  script(stage) {
+    create(stage, "pages", pool);
+    create(stage, "jobs", { max_bytes: "64mb", eviction: "none" });
+    const small = stage.node(3);
+    const [shard = 0] = shardsOn(stage, small, false);
+    write(stage, { namespace: "jobs", count: 80, shards: [shard] });
+    const pages = write(stage, { namespace: "pages", count: 24, shards: shardsOn(stage, small) });
+    stage.move(shard, small);
+    stage.until("the move", () => shardsOn(stage, small).includes(shard));
+    stage.runFor(3000);
+    isWithinMemory(stage);
+    demandKept(stage, "pages", pages);
+    stage.cancelMove(shard);
+  },
+};
+
+const onlyWithTtl: Directed = {
+  name: "volatile-keeps-lasting-items",
+  rule: "§C2 volatile policies evict only items with a TTL, from the moment they are set",
+  knobs: { shards: 1 },
+  script(stage) {
+    const namespace = "tags";
+    create(stage, namespace, { max_bytes: "512kb", eviction: "lru" });
+    const lasting = write(stage, { namespace, count: 30 });
+    stage.admin(stage.leader(), "the policy", (admin, options, done) => {
+      const config = { eviction: "volatile-lfu" };
+      admin.setNamespace({ name: namespace, config, expectVersion: 0 }, options, done);
+    });
+    stage.runFor(stage.settings.leaseMs);
+    write(stage, { namespace, count: 16, ttlMs: 600_000 });
+    lasting.push(...tryToWrite(stage, { namespace, count: 8 }));
+    stage.demand(lasting.length === 31, "I42", `${lasting.length} items without a TTL fit`);
+    demandKept(stage, namespace, lasting);
+  },
+};
+
+export const fullCacheScenarios: readonly Directed[] = [
+  readsSurviveFailover,
+  unheardGrant,
+  silentNode,
+  reservations,
+  hotBesideFlood,
+  smallAmongLarge,
+  replacement,
+  hopeless,
+  onlyWithTtl,
+];

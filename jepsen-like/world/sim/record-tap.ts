@@ -8,6 +8,7 @@ import type { DataRecord } from "../../../src/model/data-record.js";
 import { encodeDataRecord } from "../../../src/model/data-record-codec.js";
 import type { ShardId } from "../../../src/model/ids.js";
 import type { CacheEngine, ShardStore } from "../../../src/model/shard-store.js";
+import { checkEviction } from "../../invariants/eviction.js";
 
 /** The driver of the engine, once there is one. */
 export type TappedDriver = () => NodeDriver | undefined;
@@ -61,6 +62,7 @@ function tapStore(store: ShardStore, of: TappedDriver, listener: TapListener): S
   };
   store.apply = (sequence, record, now) => {
     listener.applied({ of, shard, sequence, record });
+    checkEviction(record);
     apply(sequence, record, now);
   };
   return store;

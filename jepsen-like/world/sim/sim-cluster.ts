@@ -62,7 +62,9 @@ export type ClusterKnobs = {
   readonly timerLateMsMax: number;
   /** Clock rates differ from true time by at most this many percent. */
   readonly clockSpreadPct: number;
-  /** The last node's memory for items, bytes; more than any run needs when absent. */
+  /** Each node's memory for items, bytes; more than any run needs when absent. */
+  readonly nodeBytes?: number;
+  /** The last node's, if it differs. */
   readonly lastNodeBytes?: number;
   /** Whether the control plane assigns votes automatically; default: no. */
   readonly autoVoters?: boolean;
@@ -392,7 +394,7 @@ export class SimCluster {
       disk: knobs.disk,
       clockRate: 1 + side * spread,
       timerLateMsMax: knobs.timerLateMsMax,
-      itemBytesMax: number === knobs.nodes ? knobs.lastNodeBytes : undefined,
+      itemBytesMax: (number === knobs.nodes ? knobs.lastNodeBytes : undefined) ?? knobs.nodeBytes,
       tap: (engine, of) => tapEngine(engine, of, this.#tap()),
       requestMs: knobs.requestMs,
       isWatched: knobs.isWatched === true,

@@ -4,11 +4,15 @@
 import type { NamespaceId } from "../../model/ids.js";
 import type { StoredConfig } from "../../model/namespace-config.js";
 import type { ResolvedNamespace } from "../../model/shard-store.js";
+import { largeItemBytes } from "../../model/statistics/item-sample.js";
 import type { CurveSampler } from "../curve/curve-sampler.js";
 import type { Namespace } from "../namespace.js";
 
 /** Writes may add to an overdraft as much again, up to this part of the budget. */
 const headroomPart = 1 / 8;
+
+/** The part of a node's budget that other items keep beside one that nearly fills it. */
+const besidePart = 1 / 8;
 
 /** Bytes and items. */
 export type Amount = { readonly bytes: number; readonly items: number };
@@ -31,6 +35,10 @@ export class Budget {
   readonly held = { bytes: 0, items: 0 };
   /** The namespace in each of the shards that has used it. */
   readonly members = new Set<Namespace>();
+  /** Its `max_bytes_pct` if it is in the nodes' pool; 0 = it has a fixed size. */
+  weight = 0;
+  /** No item of its members is larger. */
+  largestBound = 0;
   /** Their surplus from shards that came or left; see {@link CommonBudgets.reassign}. */
   overdraft = nothing;
   /** The same with room for writes, which would otherwise evict although more shards are coming. */
@@ -114,7 +122,31 @@ export class Budget {
   }
 
   get bytesMax(): number {
-    return this.share.bytes + this.#extra.bytes;
+    return this.bytesMaxWith(0);
+  }
+
+  /**
+   * The limit once an item of so many bytes is here. An item that nearly fills this node's part, or
+   * exceeds it, raises the limit; otherwise the next small write would evict it.
+   */
+  bytesMaxWith(itemBytes: number): number {
+    // With all of the pool, only the nodes' memory limits it.
+    if (this.weight === 100) return Number.POSITIVE_INFINITY;
+    const usual = this.share.bytes + this.#extra.bytes;
+    const beside = Math.floor(usual * besidePart);
+    const from = Math.max(usual - beside, largeItemBytes - 1);
+    if (!this.isCommon || Math.max(itemBytes, this.largestBound) <= from) return usual;
+    let most = 0;
+    this.largestBound = 0;
+    for (const { large, config, evicts } of this.members) {
+      if (evicts) most = config.maxBytes;
+      this.largestBound = Math.max(
+        this.largestBound,
+        large.bound > from ? large.largest() : large.bound,
+      );
+    }
+    const largest = Math.max(itemBytes, this.largestBound);
+    return largest <= from ? usual : Math.max(usual, Math.min(most, largest + beside));
   }
 
   /** A node may keep one item, even if its part of `max_items` is less. */
@@ -130,10 +162,48 @@ export class CommonBudgets {
   /** Those that are exceeded, or where a write waits for room. */
   readonly crowded = new Set<Budget>();
 
+  #weights: ReadonlyMap<NamespaceId, number> = new Map();
+
+  all(): Iterable<Budget> {
+    return this.#budgets.values();
+  }
+
+  /** How far the fullest budget is filled with items that cannot be evicted, from 0 to 1. */
+  unevictableRatio(): number {
+    let most = 0;
+    for (const budget of this.#budgets.values()) {
+      let bytes = 0;
+      for (const member of budget.members) {
+        if (!member.mayRefuse) break;
+        bytes += member.heldBytes() - member.evictableBytes();
+        const isCounted = !member.evicts && member.config.maxItems > 0;
+        if (isCounted) most = Math.max(most, budget.held.items / budget.itemsMax);
+      }
+      if (bytes > 0) most = Math.max(most, bytes / budget.bytesMax);
+    }
+    return Math.min(1, most);
+  }
+
+  /** See {@link Budget.weight}. */
+  weightOf(namespace: NamespaceId): number {
+    return this.#weights.get(namespace) ?? 0;
+  }
+
+  /** Sets the namespaces of the pool, with their weights. */
+  setPool(weights: ReadonlyMap<NamespaceId, number>): void {
+    this.#weights = weights;
+    for (const budget of this.#budgets.values()) {
+      const weight = this.weightOf(budget.namespace);
+      if (weight < budget.weight) this.crowded.add(budget);
+      budget.weight = weight;
+    }
+  }
+
   of(namespace: NamespaceId): Budget {
     let budget = this.#budgets.get(namespace);
     if (budget === undefined) {
       budget = new Budget(namespace, true);
+      budget.weight = this.weightOf(namespace);
       this.#budgets.set(namespace, budget);
     }
     return budget;

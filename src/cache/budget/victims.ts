@@ -1,8 +1,9 @@
 // Selects eviction victims in a namespace. With a pooled budget they are the coldest items of all
-// the node's primaries; a shard without one, or at its own limit, evicts its own items. Selection
+// the node's primaries; a shard without one evicts its own items. Selection
 // may reorder items but removes none. Hot path: bench:resp.
 
 import type { ShardTime } from "../../model/ids.js";
+import type { RoomAccount } from "../../model/memory/room.js";
 import type { Eviction } from "../../model/shard-store.js";
 import type { Handle } from "../eviction/item-access.js";
 import type { NodeOrder } from "../eviction/node-order.js";
@@ -22,13 +23,25 @@ const deadVisitMax = 256;
 const passes = { usual: 64, max: 1024 };
 const slackPart = 1 / 32;
 
-/** What must leave: of the budget, and in bytes of the one shard. 0 or less = nothing. */
-export type Lack = { bytes: number; items: number; own: number };
+/** The most victims of one choice that free nothing on the node that lacks room. */
+const bystandersMax = 16;
 
-const noLack: Lack = { bytes: 0, items: 0, own: 0 };
+/** What must leave. 0 or less = nothing. */
+export type Lack = { bytes: number; items: number };
+
+const noLack: Lack = { bytes: 0, items: 0 };
+
+/** The victims of one write so far, as records and as items. */
+export type Choice = { readonly evictions: Eviction[]; readonly items: Handle[] };
+
+/** Restricts a choice to one node: only shards with a replica there reduce the lack. */
+export type Scope = {
+  readonly account: RoomAccount;
+  /** Hot items of at least so many bytes are passed over. */
+  readonly sparesFrom: number;
+};
 
 export class Victims {
-  readonly evictions: Eviction[] = [];
   /** Whether more could be found later. */
   areCutShort = false;
   /** Whether items of copies that give none were in the way. Unlike dirty ones, they get fewer. */
@@ -37,18 +50,36 @@ export class Victims {
   readonly #lack: Lack;
   readonly #replaced: readonly Handle[];
   readonly #max: number;
-  readonly #taken: Handle[] = [];
+  readonly #evictions: Eviction[];
+  readonly #taken: Handle[];
+  readonly #scope: Scope | undefined;
+  #bystanders = 0;
   /** What the present visit must skip: replaced items, and the victims of earlier visits. */
   #spared: ReadonlySet<Handle> | undefined = undefined;
   /** What it has passed: dirty items, and those of copies that give none. */
   #dirty: Handle[] | undefined = undefined;
   #strays: Handle[] | undefined = undefined;
+  /** The same for items outside the scope. */
+  #foreign: Handle[] | undefined = undefined;
   #passes = 0;
   #excess = noLack;
   #excessFrom: number;
 
-  /** @param lack shrinks with every victim */
-  constructor(writer: Holder, lack: Lack, replaced: readonly Handle[], max: number) {
+  /**
+   * @param lack shrinks with every victim
+   * @param max the most victims in `choice`, which it adds to
+   */
+  constructor(
+    writer: Holder,
+    lack: Lack,
+    replaced: readonly Handle[],
+    max: number,
+    choice: Choice,
+    scope?: Scope,
+  ) {
+    this.#evictions = choice.evictions;
+    this.#taken = choice.items;
+    this.#scope = scope;
     this.#writer = writer;
     this.#lack = lack;
     this.#replaced = replaced;
@@ -66,14 +97,16 @@ export class Victims {
     const lack = this.#lack;
     const left = this.#tolerated();
     if (lack.bytes > Math.max(0, left.bytes)) return false;
-    return lack.items <= Math.max(0, left.items) && this.#isOwnMet();
+    return lack.items <= Math.max(0, left.items);
   }
 
   /** Whether so little is lacking that it may leave later. */
   get areNearlyEnough(): boolean {
-    const { budget, bytesMax, evicts } = this.#writer.namespace;
-    const { bytes, items, own } = this.#lack;
-    if (!evicts || budget.shortBy > 0 || own > bytesMax * slackPart) return false;
+    const { budget, evicts } = this.#writer.namespace;
+    const { bytes, items } = this.#lack;
+    if (!evicts || budget.shortBy > 0) return false;
+    const room = this.#scope?.account.terms.capacity;
+    if (room !== undefined) return bytes <= room * slackPart ** 2;
     return bytes <= budget.share.bytes * slackPart && items <= budget.share.items * slackPart;
   }
 
@@ -92,8 +125,8 @@ export class Victims {
     const { state, namespace } = this.#writer;
     if (this.areEnough) return;
     const { isCommon } = namespace.budget;
-    if (!isCommon || this.#lack.own > 0 || !namespace.evicts) this.#takeOwn(now);
-    const node = isCommon && this.#isOwnMet() ? state.memory.orderOf(namespace.id) : undefined;
+    if (!isCommon || !namespace.evicts) this.#takeOwn(now);
+    const node = isCommon ? state.memory.orderOf(namespace.id) : undefined;
     if (node === undefined || this.#isDone()) return;
     const lacksBytes = this.#lack.bytes > 0;
     if (namespace.evicts) this.#gather(node, false);
@@ -105,22 +138,17 @@ export class Victims {
   #takeOwn(now: ShardTime): void {
     const writer = this.#writer;
     const { state, namespace } = writer;
-    const { order, budget, evicts } = namespace;
-    const isDone = (): boolean => this.#isDone() || (evicts && budget.isCommon && this.#isOwnMet());
-    if (evicts && budget.isCommon) {
-      namespace.rankAlone();
-      // A few that are left in the node's order are not worth a search for each write.
-      const isFound = order.shared <= order.size / 16 || order.recall(this.#lack.own);
-      if (!isFound) state.withdrawSome(namespace);
-    } else if (evicts) state.waitingItems?.bringColdest(state, namespace.id, this.#lack);
+    const { order, evicts } = namespace;
+    if (evicts) state.waitingItems?.bringColdest(state, namespace.id, this.#lack);
     let visited = 0;
     this.#beginVisit();
     order.visitOwn((item) => {
       if (evicts || !state.isLive(namespace, item, now)) this.#take(writer, item);
-      return !isDone() && (evicts || ++visited < deadVisitMax);
+      return !this.#isDone() && (evicts || ++visited < deadVisitMax);
     });
     this.#clearWay();
-    if (isDone() || !evicts || (order.shared === 0 && namespace.waiting === undefined)) return;
+    if (this.#isDone() || !evicts || (order.shared === 0 && namespace.waiting === undefined))
+      return;
     state.withdrawSome(namespace);
     this.areCutShort = true;
   }
@@ -140,6 +168,10 @@ export class Victims {
         return !this.areCutShort;
       }
       const { state, namespace } = holder;
+      if (!this.#isWorthEvicting(holder)) {
+        this.#foreign = this.#pass(item, this.#foreign);
+        return !this.areCutShort;
+      }
       const time = state === writer.state ? now : (0 as ShardTime);
       // A shard may have a newer config than the one that writes.
       const mayLeave = (evicts && namespace.evicts) || this.#isDead(holder, item, time);
@@ -147,6 +179,21 @@ export class Victims {
       return !this.#isDone() && (mayLeave || ++visited < deadVisitMax);
     });
     this.#clearWay();
+  }
+
+  #isInScope({ state }: Holder): boolean {
+    return this.#scope === undefined || state.accounts.includes(this.#scope.account);
+  }
+
+  /**
+   * A colder item outside the scope goes too if one of its own nodes is full: that room is soon
+   * needed, and the node's order stays intact.
+   */
+  #isWorthEvicting(holder: Holder): boolean {
+    if (this.#isInScope(holder)) return true;
+    // ⚑ only-full-nodes-evict
+    const isPressed = holder.state.accounts.some(({ terms }) => terms.isFull);
+    return isPressed && this.#bystanders < bystandersMax;
   }
 
   /** An item that still waits after a split or merge is not judged by its heir's records. */
@@ -173,7 +220,8 @@ export class Victims {
     for (const owner of latecomers) {
       const holder = state.holders[owner];
       if (holder === undefined) continue;
-      if (!isLast && (held.items === 0 || holder.namespace.isExempt())) continue;
+      if (isLast ? !this.#isInScope(holder) : held.items === 0 || !this.#isWorthEvicting(holder))
+        continue;
       const { namespace: late } = holder;
       const { owed } = late.order;
       if (isLast) Object.assign(owed, { bytes: need.bytes * each, items: need.items * each });
@@ -219,8 +267,15 @@ export class Victims {
 
   #mayLeave({ state, namespace }: Holder, item: Handle): boolean {
     if (this.#spared?.has(item)) return false;
+    const { items, memory } = state;
+    const isHuge = this.#scope !== undefined && items.bytes(item) >= this.#scope.sparesFrom;
+    if (isHuge && memory.heat.isHot(items.computeHash(item))) return false;
     // ⚑ dirty-is-not-evicted
-    const mustStay = state.isDirty(namespace, item);
+    const isDirty = state.isDirty(namespace, item);
+    // Orders offer such an item only while they change from another policy.
+    // ⚑ lasting-is-not-evicted
+    const isLasting = namespace.isVolatile && items.expiresAt(item) === 0;
+    const mustStay = isDirty || isLasting;
     if (mustStay) this.#dirty = this.#pass(item, this.#dirty);
     return !mustStay;
   }
@@ -230,12 +285,13 @@ export class Victims {
     const { state, namespace } = holder;
     const lack = this.#lack;
     const bytes = state.items.bytes(item);
-    lack.bytes -= bytes;
-    lack.items--;
-    if (state === this.#writer.state) lack.own -= bytes;
+    if (this.#isInScope(holder)) {
+      lack.bytes -= bytes;
+      lack.items--;
+    } else this.#bystanders++;
     this.#taken.push(item);
     const key = state.items.key(item);
-    this.evictions.push({ kind: "evict", namespace: namespace.id, key, shard: state.shard });
+    this.#evictions.push({ kind: "evict", namespace: namespace.id, key, shard: state.shard });
   }
 
   #pass(item: Handle, passed: Handle[] = []): Handle[] {
@@ -250,6 +306,8 @@ export class Victims {
     const { memory } = this.#writer.state;
     for (const item of this.#strays?.reverse() ?? []) memory.orderOfItem(item)?.withdraw(item);
     for (const item of this.#dirty ?? []) memory.orderOfItem(item)?.spare(item);
+    for (const item of this.#foreign ?? []) memory.orderOfItem(item)?.setAside(item);
+    this.#foreign = undefined;
     this.#strays = undefined;
     this.#dirty = undefined;
   }
@@ -261,10 +319,6 @@ export class Victims {
 
   #isDone(): boolean {
     return this.areCutShort || this.#taken.length >= this.#max || this.areEnough;
-  }
-
-  #isOwnMet(): boolean {
-    return this.#lack.own <= Math.max(0, this.#tolerated().own);
   }
 
   #tolerated(): Lack {

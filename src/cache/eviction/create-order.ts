@@ -10,6 +10,7 @@ import { LruRule } from "./lru-rule.js";
 import { S3FifoRule } from "./s3fifo-rule.js";
 import { SegmentedOrder } from "./segmented-order.js";
 import { TinyLfuRule } from "./tinylfu-rule.js";
+import { lastingMark, VolatileOrder } from "./volatile-order.js";
 import { WindowClimber } from "./window-climber.js";
 
 /**
@@ -35,6 +36,10 @@ export function createOrder(policy: EvictionPolicy, items: ItemAccess): PolicyOr
       });
     case "adaptive":
       return new AdaptiveOrder(items);
+    case "volatile-lru":
+      return new VolatileOrder(items, createOrder("lru", items));
+    case "volatile-lfu":
+      return new VolatileOrder(items, new LfuOrder(items, lastingMark));
     default:
       return unreachable(policy);
   }

@@ -56,4 +56,6 @@ export interface PolicyOrder extends EvictionOrder {
   hitAll(uses: LateUses): void;
   /** Moves an item that was just used away from the cold end, where a use does not do that. */
   spare?(item: Handle): void;
+  /** Visits the items that `visit` leaves out, since the policy never evicts them. */
+  visitExempt?(visit: (item: Handle) => boolean): void;
 }

@@ -21,4 +21,6 @@ export interface ItemAccess {
   keyHash(item: Handle): number;
   /** The item's footprint. */
   bytes(item: Handle): number;
+  /** 0 = never. Absent = all items count as having a TTL. */
+  expiresAt?(item: Handle): number;
 }

@@ -11,27 +11,26 @@ import { type Handle, type ItemAccess, none } from "./item-access.js";
 import type { LateUses } from "./late-uses.js";
 import type { Visit } from "./rule.js";
 
-/** Priorities form a ring with this many lists. An item's mark is the index of its list. */
-const ringSize = 128;
-const ringMask = ringSize - 1;
-
-/** The highest frequency, which also limits how long an unused item can stay. */
-const frequencyMax = ringSize - 1;
-
 /** In a small order, an age that stays unchanged for this many evictions means nothing. */
 const leftMin = 64;
 
 /** Evicts the least frequently used item, and among equals the least recently used one. */
 export class LfuOrder implements PolicyOrder {
   readonly #items: ItemAccess;
-  readonly #lists: (HandleList | undefined)[] = new Array(ringSize).fill(undefined);
+  /** Priorities form a ring of lists. An item's mark is the index of its list. */
+  readonly #lists: (HandleList | undefined)[];
+  /** The number of lists − 1. It is also the highest frequency, which limits how long an unused item stays. */
+  readonly #ringMask: number;
   #size = 0;
-  /** Invariant: age ≤ every priority < age + frequencyMax. Stored as an index on the ring. */
+  /** Invariant: age ≤ every priority < age + the highest frequency. Stored as an index on the ring. */
   #age = 0;
   /** Evictions since the age last rose. */
   #left = 0;
 
-  constructor(items: ItemAccess) {
+  /** @param ringSize a power of two, and the number of marks that it uses */
+  constructor(items: ItemAccess, ringSize = 128) {
+    this.#lists = new Array(ringSize).fill(undefined);
+    this.#ringMask = ringSize - 1;
     this.#items = items;
   }
 
@@ -40,7 +39,7 @@ export class LfuOrder implements PolicyOrder {
   }
 
   get tableBytes(): number {
-    return ringSize * 8;
+    return this.#lists.length * 8;
   }
 
   insert(item: Handle): void {
@@ -63,7 +62,7 @@ export class LfuOrder implements PolicyOrder {
   hit(item: Handle): void {
     const frequency = this.#frequency(item);
     this.#take(item);
-    this.#add(item, Math.min(frequency + 1, frequencyMax));
+    this.#add(item, Math.min(frequency + 1, this.#ringMask));
   }
 
   hitAll(uses: LateUses): void {
@@ -77,7 +76,7 @@ export class LfuOrder implements PolicyOrder {
     const before = this.#age;
     // Never beyond an item that stays: a backup's victims need not have the lowest priority.
     while (this.#age !== last && this.#lists[this.#age] === undefined) {
-      this.#age = (this.#age + 1) & ringMask;
+      this.#age = (this.#age + 1) & this.#ringMask;
     }
     this.#left = this.#age === before ? this.#left + 1 : 0;
   }
@@ -92,8 +91,8 @@ export class LfuOrder implements PolicyOrder {
 
   visit(visit: Visit): void {
     const items = this.#items;
-    for (let above = 0; above < ringSize; above++) {
-      const list = this.#lists[(this.#age + above) & ringMask];
+    for (let above = 0; above <= this.#ringMask; above++) {
+      const list = this.#lists[(this.#age + above) & this.#ringMask];
       if (list === undefined) continue;
       for (let item = list.coldest; item !== none; item = items.hotter(item)) {
         if (!visit(item)) return;
@@ -102,16 +101,16 @@ export class LfuOrder implements PolicyOrder {
   }
 
   hottest(): Handle {
-    for (let above = ringSize - 1; above >= 0; above--) {
-      const list = this.#lists[(this.#age + above) & ringMask];
+    for (let above = this.#ringMask; above >= 0; above--) {
+      const list = this.#lists[(this.#age + above) & this.#ringMask];
       if (list !== undefined) return list.hottest;
     }
     return none;
   }
 
   visitHottest(visit: Visit): void {
-    for (let above = ringSize - 1; above >= 0; above--) {
-      const list = this.#lists[(this.#age + above) & ringMask];
+    for (let above = this.#ringMask; above >= 0; above--) {
+      const list = this.#lists[(this.#age + above) & this.#ringMask];
       if (list?.visitHottest(visit) === false) return;
     }
   }
@@ -129,7 +128,7 @@ export class LfuOrder implements PolicyOrder {
     for (const [index, list] of this.#lists.entries()) {
       list?.checkInvariants((item) => {
         assert(this.#items.mark(item) === index, "an item's mark names its priority's list");
-        assert(this.#frequency(item) <= frequencyMax, "priorities lie on the ring");
+        assert(this.#frequency(item) <= this.#ringMask, "priorities lie on the ring");
         size++;
       });
     }
@@ -137,12 +136,12 @@ export class LfuOrder implements PolicyOrder {
   }
 
   #frequency(item: Handle): number {
-    return ((this.#items.mark(item) - this.#age) & ringMask) + 1;
+    return ((this.#items.mark(item) - this.#age) & this.#ringMask) + 1;
   }
 
   #add(item: Handle, frequency: number, coldest = false): void {
-    // Frequency 1 has priority `age`, so the highest priority is age + frequencyMax − 1.
-    const index = (this.#age + frequency - 1) & ringMask;
+    // Frequency 1 has priority `age`, so the highest priority is age + ringMask − 1.
+    const index = (this.#age + frequency - 1) & this.#ringMask;
     let list = this.#lists[index];
     if (list === undefined) {
       list = new HandleList(this.#items);

@@ -2,7 +2,7 @@
 // time, so that a change causes no pause. Hot path: bench:hit-ratio.
 
 import { assert } from "../../base/assert.js";
-import type { EvictionPolicy } from "../../model/namespace-config.js";
+import { type EvictionPolicy, isVolatile } from "../../model/namespace-config.js";
 import { createOrder } from "./create-order.js";
 import type { EvictionOrder, PolicyOrder } from "./eviction-order.js";
 import { type Handle, type ItemAccess, none } from "./item-access.js";
@@ -58,6 +58,10 @@ class Side implements ItemAccess {
 
   bytes(item: Handle): number {
     return this.#items.bytes(item);
+  }
+
+  expiresAt(item: Handle): number {
+    return this.#items.expiresAt?.(item) ?? Number.POSITIVE_INFINITY;
   }
 }
 
@@ -185,17 +189,26 @@ export class LiveOrder implements EvictionOrder {
 
   visit(visit: Visit): void {
     this.#settle();
-    if (this.#old === undefined) {
-      this.#order().visit(visit);
-      return;
-    }
+    if (this.#old === undefined) this.#order().visit(visit);
+    else this.#visitBoth(visit, !isVolatile(this.#policy));
+  }
+
+  /** The same with the items that the policy never evicts. */
+  visitAll(visit: Visit): void {
+    this.#settle();
+    this.#visitBoth(visit, true);
+  }
+
+  #visitBoth(visit: Visit, withExempt: boolean): void {
     let enough = false;
     const until: Visit = (item) => {
       enough = !visit(item);
       return !enough;
     };
-    this.#old.visit(until);
-    if (!enough) this.#order().visit(until);
+    for (const order of [this.#old, this.#order()]) {
+      if (!enough) order?.visit(until);
+      if (!enough && withExempt) order?.visitExempt?.(until);
+    }
   }
 
   hottest(): Handle {

@@ -17,9 +17,7 @@ export interface SharedItems extends ItemAccess {
   setShared(item: Handle, isShared: boolean): void;
 }
 
-/** The most items of other shards that are passed in the node's order, for one write. */
-const passesMax = 1024;
-/** The same where a copy's hottest items, or all of a few, are listed: about a millisecond. */
+/** The most items of other shards that are passed to list a copy's items: about a millisecond. */
 const listingMax = 16_384;
 
 export class ShardOrder {
@@ -180,17 +178,10 @@ export class ShardOrder {
     if (!this.#isBuried) this.seed(item, frequency);
   }
 
-  /** Takes so many bytes of its coldest items out of the node's order, if they are found soon. */
-  recall(bytes: number): boolean {
-    const items: Handle[] = [];
-    let left = bytes;
-    const note = (item: Handle): boolean => {
-      left -= this.#items.bytes(item);
-      return items.push(item) < passesMax && left > 0;
-    };
-    this.node.order.visit(this.#filtered(note, passesMax));
-    for (const item of items.reverse()) this.withdraw(item);
-    return items.length > 0;
+  /** The same for an item from the cold end, which is warmer than those that came before it. */
+  setAside(item: Handle): void {
+    const frequency = this.#take(item);
+    this.#enterOwn().adopt(item, frequency);
   }
 
   /** Visits the items of its own order, to choose victims. */
@@ -228,8 +219,8 @@ export class ShardOrder {
       visit(item);
       return true;
     };
-    this.#own.visit(each);
-    if (this.shared > 0) this.node.order.visit(this.#filtered(each, Number.POSITIVE_INFINITY));
+    this.#own.visitAll(each);
+    if (this.shared > 0) this.node.order.visitAll(this.#filtered(each, Number.POSITIVE_INFINITY));
   }
 
   /** Visits items that would be evicted last, as far as they are found soon. */

@@ -4,7 +4,7 @@ import { needsVersion, spokenVersions } from "../../model/cluster-version.js";
 import { type EvictRecord, hasKeptFields, rareFields } from "../../model/data-record.js";
 import type { Sequence } from "../../model/ids.js";
 import type { Evaluation, Eviction } from "../../model/shard-store.js";
-import { type Demand, evictionsFor, noItems } from "../budget/budget.js";
+import { type Demand, evictionsFor, noItems, type Shortage } from "../budget/budget.js";
 import { type Amount, nothing } from "../budget/shared-budget.js";
 import { type Handle, none } from "../eviction/item-access.js";
 import { footprintOf } from "../footprint.js";
@@ -17,10 +17,12 @@ import { refuse } from "./request-check.js";
 /** An item that a write stores, and the one that was under its key; `none` = there was none. */
 export type Stored = NewItem & { readonly replaced: Handle };
 
+const nodeFull = "a node of the shard has no memory that eviction could free; add memory or nodes";
+
 type Refusal = Extract<Evaluation, { kind: "refuse" }>;
 
 /**
- * If the node has no memory for an item, its namespace evicts at least this many times its size,
+ * If the node has no memory for an item, it evicts at least this many times its size,
  * since not all freed memory has the size that is needed.
  */
 const shortByItems = 4;
@@ -42,6 +44,8 @@ export function roomFor(
   const growth = { bytes: 0, items: 0 };
   const replaced: Handle[] = [];
   let stored = 0;
+  let largest = 0;
+  let isLasting = false;
   /** What is written, which leaves out the pages that stay as they are. */
   let written = pages.reduce((sum, { item }) => sum + item.value.length, 0);
   for (const { key, item, replaced: present } of items) {
@@ -57,6 +61,8 @@ export function roomFor(
     if (refusal !== undefined) return refusal;
     written += bytes - (paged?.footprint ?? 0);
     stored += bytes;
+    largest = Math.max(largest, bytes);
+    isLasting ||= item.expiresAt === 0;
     growth.bytes += grown;
     if (present === none) growth.items++;
     else replaced.push(present);
@@ -67,24 +73,15 @@ export function roomFor(
     growth.items--;
     replaced.push(item);
   }
-  const demand: Demand = { growth, replaced, now, mayExceedLimit: decision.mayExceedLimit };
+  const { mayExceedLimit } = decision;
+  const demand: Demand = { growth, replaced, now, largest, isLasting, mayExceedLimit };
   const tooMuch =
-    items.length > 1 && !decision.mayExceedLimit
-      ? exceedsBudget(namespace, { bytes: stored, items: items.length }, growth)
+    items.length > 1 && !mayExceedLimit
+      ? exceedsBudget(namespace, { bytes: stored, items: items.length }, demand)
       : undefined;
   if (tooMuch !== undefined) return tooMuch;
   const victims = evictionsFor(state, namespace, demand);
-  if (victims === "later") return wait(state, namespace, growth, "the write needs many evictions");
-  if (victims === "never") {
-    const { name } = namespace.settings;
-    if (!namespace.evicts) {
-      const full = refuse("OUT_OF_MEMORY", `namespace ${name} is full and has eviction=none`);
-      return { ...full, isEarly: mayHaveDeadItems(state, namespace) };
-    }
-    if (othersMayLeave(namespace))
-      return wait(state, namespace, growth, "the namespace is over budget");
-    return refuse("ORIGIN_BUSY", `namespace ${name} is full of unflushed write-behind items`);
-  }
+  if (typeof victims === "string") return refusalFor(victims, namespace, growth);
   const evictions: EvictRecord[] = [];
   const elsewhere: Eviction[] = [];
   for (const one of victims) {
@@ -95,18 +92,40 @@ export function roomFor(
   const version = (last + evictions.length + 1) as Sequence;
   if (!state.memory.keepRoomForAll(pages.length === 0 ? items : [...items, ...pages], version)) {
     const text = "the node is out of memory; add memory or nodes, or lower max_bytes";
-    if (!namespace.evicts) return refuse("OUT_OF_MEMORY", text);
-    const { budget } = namespace;
-    // Many writes may wait, and each needs memory.
-    budget.shortBy = Math.max(budget.shortBy + written, shortByItems * written);
+    // With grants the pool pays, as for any lack of room. Many writes may wait, and each needs memory.
+    const own = state.accounts.at(-1);
+    const payer = own ?? (namespace.evicts ? namespace.budget : undefined);
+    if (payer) payer.shortBy = Math.max(payer.shortBy + written, shortByItems * written);
+    if (!namespace.evicts) return { ...refuse("OUT_OF_MEMORY", text), isEarly: own !== undefined };
     return wait(state, namespace, nothing, text);
   }
   const { wanted } = namespace.budget;
   if (growth.bytes >= wanted.bytes && growth.items >= wanted.items)
     namespace.budget.wanted = nothing;
-  if (growth.bytes >= namespace.ownWanted) namespace.ownWanted = 0;
   decision.elsewhere = elsewhere;
   return evictions;
+}
+
+function refusalFor(shortage: Shortage, namespace: Namespace, growth: Amount): Refusal {
+  const { host: state, settings, config } = namespace;
+  if (shortage === "later") return wait(state, namespace, growth, "the write needs many evictions");
+  if (shortage === "node-later") {
+    const text = "a node of the shard is making room for the write, try again";
+    return { ...refuse("OVERLOADED", text), isEarly: true };
+  }
+  if (namespace.mayRefuse) {
+    const why = namespace.evicts ? "of keys without a TTL and has" : "and has";
+    const text = `namespace ${settings.name} is full ${why} eviction=${config.eviction}`;
+    const full = refuse("OUT_OF_MEMORY", shortage === "never" ? text : `${text}: ${nodeFull}`);
+    return { ...full, isEarly: mayHaveDeadItems(namespace) };
+  }
+  if (shortage === "node-full") return refuse("OUT_OF_MEMORY", nodeFull);
+  if (othersMayLeave(namespace))
+    return wait(state, namespace, growth, "the namespace is over budget");
+  return refuse(
+    "ORIGIN_BUSY",
+    `namespace ${settings.name} is full of unflushed write-behind items`,
+  );
 }
 
 /** The refusal of a field that nodes of an older release may not know. */
@@ -131,9 +150,13 @@ function tooLarge(namespace: Namespace, bytes: number, isPaged: boolean): Refusa
 }
 
 /** A step is one record, so all that it writes must fit at the same time. */
-function exceedsBudget(namespace: Namespace, stored: Amount, growth: Amount): Refusal | undefined {
+function exceedsBudget(
+  namespace: Namespace,
+  stored: Amount,
+  { growth, largest }: Demand,
+): Refusal | undefined {
   const { budget } = namespace;
-  const bytesMax = Math.min(budget.bytesMax, namespace.bytesMax);
+  const bytesMax = budget.bytesMaxWith(largest);
   const isLimited = namespace.config.maxItems > 0;
   const lacksBytes = growth.bytes > 0 && stored.bytes > bytesMax;
   const lacksItems = isLimited && growth.items > 0 && stored.items > budget.itemsMax;
@@ -144,11 +167,8 @@ function exceedsBudget(namespace: Namespace, stored: Amount, growth: Amount): Re
 }
 
 /** Whether invalidated items that count against its budget may still have to be freed. */
-function mayHaveDeadItems({ holders }: ShardState, { budget }: Namespace): boolean {
-  for (const { owner, stamps } of budget.members) {
-    const state = holders[owner]?.state;
-    if (state !== undefined && stamps.newest > state.sweptTo) return true;
-  }
+function mayHaveDeadItems({ budget }: Namespace): boolean {
+  for (const { host, stamps } of budget.members) if (stamps.newest > host.sweptTo) return true;
   return false;
 }
 
@@ -160,7 +180,7 @@ function othersMayLeave(namespace: Namespace): boolean {
 
 /** Refuses a write for now, and has items evicted for it. */
 function wait(state: ShardState, namespace: Namespace, growth: Amount, why: string): Refusal {
-  const { budget, bytesMax } = namespace;
+  const { budget } = namespace;
   const { wanted } = budget;
   const itemsMax = namespace.config.maxItems > 0 ? budget.itemsMax : 0;
   if (growth.bytes > wanted.bytes || Math.min(growth.items, itemsMax) > wanted.items) {
@@ -168,10 +188,6 @@ function wait(state: ShardState, namespace: Namespace, growth: Amount, why: stri
       bytes: Math.max(wanted.bytes, Math.min(growth.bytes, budget.bytesMax)),
       items: Math.max(wanted.items, Math.min(growth.items, itemsMax)),
     };
-  }
-  // The others may leave enough, and yet one shard may not have it all.
-  if (namespace.heldBytes() + growth.bytes > bytesMax) {
-    namespace.ownWanted = Math.max(namespace.ownWanted, Math.min(growth.bytes, bytesMax));
   }
   state.suspects.add(namespace);
   const refusal = refuse("OVERLOADED", `${why}: eviction is in progress, try again`);

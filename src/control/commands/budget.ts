@@ -2,6 +2,7 @@
 
 import { type MapPart, ofPart, SortedMap } from "../../base/sorted-map.js";
 import type { NodeId } from "../../model/ids.js";
+import { grantsSince } from "../../model/memory/room.js";
 import {
   defaultNamespaceName,
   firstNamespaceConfig,
@@ -10,6 +11,7 @@ import {
 import type { Settings } from "../../model/settings.js";
 import type { ControlState, NamespaceRecord, NodeRecord } from "../state/control-state.js";
 import type { Draft } from "../state/draft.js";
+import { holdsItems } from "../state/registry.js";
 import { isAt, type Site, sitesOf } from "../state/sites.js";
 import type { Refusal } from "./outcome.js";
 
@@ -28,7 +30,10 @@ const automaticPart = 0.9;
 export const automaticBytesMin = 16 * mib;
 
 /** The parts of the state that the budget depends on. */
-export type BudgetBasis = Pick<ControlState, "nodes" | "namespaces" | "settings">;
+export type BudgetBasis = Pick<
+  ControlState,
+  "nodes" | "namespaces" | "settings" | "clusterVersion"
+>;
 
 /** Bytes at one site of the copies; see state/sites.ts. */
 type BudgetBalance = {
@@ -38,14 +43,24 @@ type BudgetBalance = {
 };
 
 /** Σ max_bytes · copies · (1 + 12 %), against Σ memory of the ACTIVE nodes, for each site. */
-function budgetBalances(
-  basis: BudgetBasis,
-  total = totalBytes(basis.namespaces),
-): readonly BudgetBalance[] {
-  return sitesOf(basis).map((site) => {
+function budgetBalances(basis: BudgetBasis, total = totalBytes(basis)): readonly BudgetBalance[] {
+  return budgetSites(basis).map((site) => {
     const needed = withReserve(total, site.copies);
     return { site, needed, available: memoryAt(site, basis.nodes) };
   });
+}
+
+/** The sites of the copies. Nothing is reserved for a replica that has no node to be on. */
+export function budgetSites(basis: BudgetBasis): readonly Site[] {
+  const sites = sitesOf(basis);
+  if (basis.clusterVersion < grantsSince) return sites;
+  const nodes = [...basis.nodes.values()].filter(
+    (node) => node.state !== "GONE" && holdsItems(node),
+  );
+  return sites.map((site) => ({
+    ...site,
+    copies: Math.min(site.copies, Math.max(1, nodes.length)),
+  }));
 }
 
 function shortOf(balances: readonly BudgetBalance[]): BudgetBalance | undefined {
@@ -57,17 +72,40 @@ function whereText({ region }: Site): string {
 }
 
 // Above 2^53 the product is rounded, the same way on every node, and exceeds any memory.
-function withReserve(bytes: number, copies: number): number {
+export function withReserve(bytes: number, copies: number): number {
   return Math.ceil((bytes * copies * (100 + fragmentationPct)) / 100);
 }
 
-const bytesOfPart = ofPart(({ values }: MapPart<string, NamespaceRecord>) => sumOfBytes(values));
+type Reserved = { readonly fixed: number; readonly automatic: number };
 
-function totalBytes(namespaces: ReadonlyMap<string, NamespaceRecord>): number {
-  let sum = 0;
-  for (const part of SortedMap.of(namespaces).parts) sum += bytesOfPart(part);
+const reservedInPart = ofPart(({ values }: MapPart<string, NamespaceRecord>) => ({
+  fixed: sumOfBytes(values.filter(({ config }) => config.maxBytesPct === 0)),
+  automatic: sumOfBytes(values.filter(({ config }) => config.maxBytesPct > 0)),
+}));
+
+/** What all namespaces reserve, if one of them had another config; undefined = none at all. */
+function totalBytes(
+  { namespaces, clusterVersion }: Pick<BudgetBasis, "namespaces" | "clusterVersion">,
+  change?: { readonly namespace: string; readonly config: NamespaceConfig | undefined },
+): number {
+  const sum = { fixed: 0, automatic: 0 };
+  for (const part of SortedMap.of(namespaces).parts) {
+    const { fixed, automatic }: Reserved = reservedInPart(part);
+    sum.fixed += fixed;
+    sum.automatic += automatic;
+  }
   // Nodes may divide the map differently. Above 2^53 that changes the sum, so add in key order.
-  return Number.isSafeInteger(sum) ? sum : sumOfBytes(namespaces.values());
+  if (!Number.isSafeInteger(sum.fixed + sum.automatic)) {
+    sum.fixed = sumOfBytes(namespaces.values()) - sum.automatic;
+  }
+  const count = (config: NamespaceConfig | undefined, sign: 1 | -1): void => {
+    if (config) sum[config.maxBytesPct > 0 ? "automatic" : "fixed"] += sign * reservedBy(config);
+  };
+  count(change && namespaces.get(change.namespace)?.config, -1);
+  count(change?.config, 1);
+  // The pool has one reservation, however many namespaces share it.
+  const isPool = clusterVersion >= grantsSince;
+  return sum.fixed + (isPool ? Math.min(sum.automatic, automaticBytesMin) : sum.automatic);
 }
 
 function sumOfBytes(namespaces: Iterable<NamespaceRecord>): number {
@@ -99,17 +137,14 @@ export function budgetRefusal(
 ): Refusal | undefined {
   if ("without" in change) {
     const leaving = basis.nodes.get(change.without);
-    const { namespaces, settings } = basis;
+    const { namespaces, settings, clusterVersion } = basis;
     const nodes = new Map([...basis.nodes].filter(([id]) => id !== change.without));
-    const short = shortOf(budgetBalances({ nodes, namespaces, settings }));
+    const short = shortOf(budgetBalances({ nodes, namespaces, settings, clusterVersion }));
     const isConcerned = short !== undefined && isAt(short.site, leaving);
     return isConcerned ? tooLittle(`without ${change.without}`, short) : undefined;
   }
-  const present = basis.namespaces.get(change.namespace);
-  const before = present === undefined ? 0 : reservedBy(present.config);
-  const wanted = reservedBy(change.config);
-  if (wanted <= before) return undefined;
-  const total = totalBytes(basis.namespaces) - before + wanted;
+  const total = totalBytes(basis, change);
+  if (total <= totalBytes(basis)) return undefined;
   const short = shortOf(budgetBalances(basis, total));
   return short && tooLittle(`with ${change.namespace}`, short);
 }
@@ -119,8 +154,7 @@ export function budgetRefusal(
  * For people: the result of a command must not depend on the release.
  */
 export function roomFor(namespace: string, basis: BudgetBasis): number {
-  const present = basis.namespaces.get(namespace);
-  const others = totalBytes(basis.namespaces) - (present ? reservedBy(present.config) : 0);
+  const others = totalBytes(basis, { namespace, config: undefined });
   const rooms = budgetBalances(basis).map(
     ({ site, available }) => (available * 100) / (site.copies * (100 + fragmentationPct)),
   );
@@ -132,7 +166,8 @@ export function growthRefusal(
   basis: BudgetBasis,
   before: BudgetBasis["namespaces"],
 ): Refusal | undefined {
-  if (totalBytes(basis.namespaces) <= totalBytes(before)) return undefined;
+  const { clusterVersion } = basis;
+  if (totalBytes(basis) <= totalBytes({ namespaces: before, clusterVersion })) return undefined;
   const short = shortOf(budgetBalances(basis));
   return short && tooLittle("with this policy", short);
 }
@@ -151,8 +186,8 @@ export function settingsRefusal(
   settings: Settings,
   what: string,
 ): Refusal | undefined {
-  const { nodes, namespaces } = basis;
-  const short = shortOf(budgetBalances({ nodes, namespaces, settings }));
+  const { nodes, namespaces, clusterVersion } = basis;
+  const short = shortOf(budgetBalances({ nodes, namespaces, settings, clusterVersion }));
   if (short === undefined) return undefined;
   const { site, needed, available } = short;
   const message =
@@ -163,7 +198,8 @@ export function settingsRefusal(
 
 /**
  * Gives the namespaces with `max_bytes_pct` their parts of what the nodes have and fixed sizes do
- * not reserve. A node counts until it is drained or removed: most of those that fail come back.
+ * not reserve. From cluster version 4 on these parts overlap, and the nodes divide the memory by
+ * use. A node counts until it is drained or removed: most of those that fail come back.
  */
 export function refitAutomatic(draft: Draft): void {
   const following = [...draft.namespaces.values()].filter(({ config }) => config.maxBytesPct > 0);
@@ -174,19 +210,23 @@ export function refitAutomatic(draft: Draft): void {
   const reserved = sumOfBytes(
     [...draft.namespaces.values()].filter((one) => !following.includes(one)),
   );
-  const rooms = sitesOf(draft).map((site) => {
+  const rooms = budgetSites(draft).map((site) => {
     const nodes = staying.filter((node) => isAt(site, node));
     const memory = nodes.reduce((sum, { memoryBytes }) => sum + memoryBytes, 0);
     return (memory * automaticPart * 100) / (site.copies * (100 + fragmentationPct));
   });
   const most = Math.min(...rooms);
   if (!Number.isFinite(most)) return;
+  const isPool = draft.clusterVersion >= grantsSince;
   // What others cannot reserve is theirs, even from the part that allows for uneven nodes.
-  const kept = Math.min(following.length * automaticBytesMin, most / automaticPart - reserved);
+  const kept = Math.min(
+    (isPool ? 1 : following.length) * automaticBytesMin,
+    most / automaticPart - reserved,
+  );
   const room = Math.max(most - reserved, kept);
   const parts = following.reduce((sum, { config }) => sum + config.maxBytesPct, 0);
   for (const namespace of following) {
-    const part = namespace.config.maxBytesPct / Math.max(100, parts);
+    const part = namespace.config.maxBytesPct / (isPool ? 100 : Math.max(100, parts));
     const maxBytes = Math.max(mib, Math.floor((room * part) / mib) * mib);
     if (namespace.config.maxBytes === maxBytes) continue;
     const config = { ...namespace.config, maxBytes };
@@ -194,6 +234,20 @@ export function refitAutomatic(draft: Draft): void {
     const reason = `max_bytes is ${maxBytes}: that fits beside the other namespaces`;
     draft.note({ kind: "namespace-set", to: namespace.name, reason });
   }
+}
+
+/** Redis databases that a write has created had a quarter of the memory each. They get the pool. */
+export function poolDatabases(draft: Draft): void {
+  for (const namespace of [...draft.namespaces.values()]) {
+    const { name, config } = namespace;
+    if (name !== `db${config.redisDb}` || config.maxBytesPct !== 25) continue;
+    draft.putNamespace({
+      ...namespace,
+      version: draft.index,
+      config: { ...config, maxBytesPct: 100 },
+    });
+  }
+  refitAutomatic(draft);
 }
 
 /** Lets namespace `default` of a new cluster follow the nodes' memory. */
@@ -209,7 +263,7 @@ export function freeFirstNamespace(draft: Draft): void {
 /** The budget that namespace `default` can have, at most `wanted`; undefined = no room at all. */
 export function firstBudget(basis: BudgetBasis, wanted: number): number | undefined {
   const present = basis.namespaces.get(defaultNamespaceName)?.config.maxBytes ?? 0;
-  const others = totalBytes(basis.namespaces) - present;
+  const others = totalBytes(basis) - present;
   const balances = budgetBalances(basis, others + wanted);
   if (shortOf(balances) === undefined) return wanted;
   const fitting = balances.map(({ site, available }) =>
@@ -228,8 +282,8 @@ export function recutFirstNamespace(draft: Draft, before: Settings): void {
   const first = draft.namespaces.get(defaultNamespaceName);
   if (first === undefined) return;
   const { maxBytes: most } = firstNamespaceConfig;
-  const { nodes, namespaces } = draft;
-  const automatic = firstBudget({ nodes, namespaces, settings: before }, most);
+  const { nodes, namespaces, clusterVersion } = draft;
+  const automatic = firstBudget({ nodes, namespaces, clusterVersion, settings: before }, most);
   const maxBytes = firstBudget(draft, most);
   if (first.config.maxBytes !== automatic || maxBytes === undefined) return;
   if (maxBytes === automatic) return;

@@ -1,7 +1,7 @@
 // Transfers part of one namespace's memory budget to another atomically, so that the total is
 // constant and no third namespace can claim it in between.
 
-import type { NamespaceConfig } from "../../model/namespace-config.js";
+import { isVolatile, type NamespaceConfig } from "../../model/namespace-config.js";
 import type { NamespaceRecord } from "../state/control-state.js";
 import type { Draft } from "../state/draft.js";
 import { automaticBytesMin, budgetRefusal } from "./budget.js";
@@ -67,7 +67,8 @@ export function sizeRefusal(
 
 /** The setting which says that there may be no other place that has the items. */
 function onlyCopySetting(config: NamespaceConfig): string | undefined {
-  if (config.eviction === "none") return "eviction=none";
+  if (config.eviction === "none" || isVolatile(config.eviction))
+    return `eviction=${config.eviction}`;
   if (config.writePolicy === "write_behind") return "write_policy=write_behind";
   const hasOrigin = config.origin !== "none" || config.writePolicy !== "cache";
   return config.writeConcern === "insync" && !hasOrigin ? "write_concern=insync" : undefined;

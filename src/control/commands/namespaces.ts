@@ -15,6 +15,7 @@ import type {
   FlushNamespace,
   SetNamespace,
 } from "./command.js";
+import { oneSlotRefusal } from "./one-slot-budget.js";
 import { done, type Refusal, refused } from "./outcome.js";
 
 export function newNamespace(
@@ -39,7 +40,9 @@ export function applyCreateNamespace(draft: Draft, command: CreateNamespace): Co
     const message = `the limit of ${limits.namespacesMax} namespaces is reached; delete one first`;
     return refused(draft, "INVALID_ARGUMENT", message);
   }
-  const tooLarge = budgetRefusal(draft, { namespace: name, config });
+  const tooLarge =
+    budgetRefusal(draft, { namespace: name, config }) ??
+    oneSlotRefusal(draft, name, config, undefined);
   if (tooLarge !== undefined) return refused(draft, tooLarge.code, tooLarge.message);
   return done(draft, addNamespace(draft, name, config));
 }
@@ -65,7 +68,8 @@ export function applySetNamespace(draft: Draft, command: SetNamespace): CommandR
   const refusal =
     configRefusal(draft, config) ??
     databaseRefusal(draft, name, config) ??
-    budgetRefusal(draft, { namespace: name, config });
+    budgetRefusal(draft, { namespace: name, config }) ??
+    oneSlotRefusal(draft, name, config, namespace.config);
   if (refusal !== undefined) return refused(draft, refusal.code, refusal.message);
   const isObeyed = command.setsReadMode && draft.clusterVersion >= 2 ? { hasReadMode: true } : {};
   replaceConfig(draft, { ...namespace, ...isObeyed }, config);

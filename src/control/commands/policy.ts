@@ -7,6 +7,7 @@ import type { SettingsChange } from "../../model/cluster-settings.js";
 import { limits } from "../../model/limits.js";
 import {
   defaultNamespaceName,
+  isVolatile,
   type NamespaceConfig,
   settingRows,
 } from "../../model/namespace-config.js";
@@ -17,6 +18,7 @@ import type { Draft } from "../state/draft.js";
 import { growthRefusal } from "./budget.js";
 import type { ApplyPolicy, CommandResult } from "./command.js";
 import { addNamespace, configRefusal, databaseRefusal, replaceConfig } from "./namespaces.js";
+import { oneSlotRefusal } from "./one-slot-budget.js";
 import { conflict, done, type Refusal, refused } from "./outcome.js";
 import { applyChangeSettings } from "./settings.js";
 import { applyChangeGrants, applyCreateUser, applyDeleteUser } from "./users.js";
@@ -38,7 +40,10 @@ export function applyPolicy(draft: Draft, command: ApplyPolicy): CommandResult {
 /** The namespaces whose items the policy would discard although they may be irreplaceable. */
 export function endangeredBy(command: ApplyPolicy, namespaces: Namespaces): NamespaceRecord[] {
   const unevictable = prunedBy(command, namespaces).filter(
-    ({ config }) => config.eviction === "none" || config.writePolicy === "write_behind",
+    ({ config }) =>
+      config.eviction === "none" ||
+      isVolatile(config.eviction) ||
+      config.writePolicy === "write_behind",
   );
   const remapped = command.namespaces.flatMap(({ name, config }) => {
     const present = namespaces.get(name);
@@ -150,7 +155,11 @@ function namespacesRefusal(draft: Draft, before: Namespaces): Refusal | undefine
       at(`namespaces.${name}.redis_db`, databaseRefusal(draft, name, config));
     if (refusal !== undefined) return refusal;
   }
-  return at("namespaces", growthRefusal(draft, before));
+  let refusal = growthRefusal(draft, before);
+  for (const { name, config } of draft.namespaces.values()) {
+    refusal ??= oneSlotRefusal(draft, name, config, before.get(name)?.config);
+  }
+  return at("namespaces", refusal);
 }
 
 function applyUsers(draft: Draft, { users, prunesUsers }: ApplyPolicy): Refusal | undefined {

@@ -5,7 +5,12 @@ import { defaultNamespaceConfig } from "../../model/namespace-config.js";
 import type { Settings } from "../../model/settings.js";
 import { nextLeaseStep, withPatience } from "../lease/length.js";
 import type { Draft } from "../state/draft.js";
-import { freeFirstNamespace, recutFirstNamespace, settingsRefusal } from "./budget.js";
+import {
+  freeFirstNamespace,
+  poolDatabases,
+  recutFirstNamespace,
+  settingsRefusal,
+} from "./budget.js";
 import type { ChangeSettings, CommandResult, RaiseVersion, StepLease } from "./command.js";
 import { noteEarlyNewcomers } from "./newcomers.js";
 import { conflict, done, type Refusal, refused } from "./outcome.js";
@@ -83,7 +88,10 @@ export function applyRaiseVersion(draft: Draft, command: RaiseVersion): CommandR
     draft.changeSettings({ ...draft.settings, autoBalance: true, autoSplit: true });
     noteEarlyNewcomers(draft);
   }
-  if (command.to === 4) liftElementCaps(draft);
+  if (command.to === 4) {
+    liftElementCaps(draft);
+    poolDatabases(draft);
+  }
   draft.note({ kind: "upgrade", reason: `cluster version ${command.to}: ${command.reason}` });
   return done(draft, command.to);
 }

@@ -1,49 +1,202 @@
 // Connects the memory management of a process to its replicas and its peers (PROTOCOL §C2).
 
-import type { Instant } from "../../base/time.js";
-import type { ControlState } from "../../control/state/control-state.js";
+import { type Instant, longAgo } from "../../base/time.js";
+import type { RoomPlan } from "../../cache/budget/room-plan.js";
+import { Allowances } from "../../compat/allowances.js";
+import { type ControlState, initialControlState } from "../../control/state/control-state.js";
 import type { NodeId, ShardId } from "../../model/ids.js";
-import type { Member } from "../../model/shard-map.js";
+import { grantsSince } from "../../model/memory/room.js";
+import { copiesOf, hasMember, holdersOf, type Member, type Shard } from "../../model/shard-map.js";
 import type { CacheEngine } from "../../model/shard-store.js";
+import type { Logger } from "../../ports/logger.js";
+import type { Metrics } from "../../ports/metrics.js";
 import type { PeerTransport } from "../../ports/peer-transport.js";
+import { partOf } from "../shard/config-records.js";
 import type { ShardDriver } from "../shard/shard-driver.js";
-import { type MemoryMessage, memoryMessage, memoryMessagesSince } from "./messages.js";
+import { type MemoryMessage, memoryMessage } from "./messages.js";
 import { ReadSharing } from "./read-sharing.js";
+import { RoomAccounts } from "./room-accounts.js";
+import { type NodeContents, RoomGrants } from "./room-grants.js";
+
+/** Milliseconds between two checks of the memory in use. */
+const checkMs = 250;
 
 export type MemoryDriverOptions = {
   readonly self: Member;
   readonly engine: CacheEngine;
+  readonly memoryBytes: number;
   readonly transport: Pick<PeerTransport, "send">;
+  readonly logger: Logger;
+  readonly metrics: Metrics;
+  readonly wake: () => void;
 };
 
 export class MemoryDriver {
+  readonly accounts: RoomAccounts;
+  /** Takes the place of grants before cluster version 4. */
+  readonly allowances = new Allowances();
+  /** Whether a grant has come since the writes that wait were last tried. */
+  isRoomGranted = false;
   readonly #options: MemoryDriverOptions;
   readonly #drivers: ReadonlyMap<ShardId, ShardDriver>;
   readonly #reads: ReadSharing;
+  readonly #grants: RoomGrants;
+  /** This node's messages to itself. */
+  #local: MemoryMessage[] = [];
+  #state = initialControlState;
+  #reserved = new WeakMap<Shard["slots"], number>();
+  #capacity = 0;
+  #checkedAt: Instant = longAgo;
+  #allowance = 1;
+  #fixedFill = 0;
+  /** Whether some shards may only fill a part of their shares. */
+  #areLimited = false;
 
   constructor(options: MemoryDriverOptions, drivers: ReadonlyMap<ShardId, ShardDriver>) {
+    const { self, engine, memoryBytes } = options;
+    const send = (to: NodeId, message: MemoryMessage): void => this.#send(to, message);
     this.#options = options;
     this.#drivers = drivers;
-    this.#reads = new ReadSharing({
-      self: options.self.node,
-      engine: options.engine,
-      recordOf: (shard) => drivers.get(shard)?.record,
-      send: (to, message) => this.#send(to, message),
-    });
+    this.accounts = new RoomAccounts(self, send);
+    this.#grants = new RoomGrants(self, send);
+    const recordOf = (shard: ShardId) => drivers.get(shard)?.record;
+    this.#reads = new ReadSharing({ self: self.node, engine, recordOf, send });
+    this.#capacity = engine.capacity(0, memoryBytes);
   }
 
-  tick(now: Instant, { clusterVersion }: ControlState): void {
-    if (clusterVersion >= memoryMessagesSince) this.#reads.tick(now);
+  /** Call it when the replicas here have followed a change of the control state, or were restored. */
+  configure(state: ControlState, isRestored = false): void {
+    const before = this.#state;
+    this.#state = state;
+    if (state.clusterVersion < grantsSince) return;
+    const isNew = before.clusterVersion < grantsSince;
+    if (isNew || state.namespaces !== before.namespaces) {
+      const pool = [...state.namespaces.values()].filter(({ config }) => config.maxBytesPct > 0);
+      this.#options.engine.setPool(new Map(pool.map(({ id, config }) => [id, config.maxBytesPct])));
+      this.#reserved = new WeakMap();
+    }
+    if (!isNew && !isRestored && state.shards === before.shards) return;
+    this.accounts.configure(this.#drivers.values());
+    this.#grants.isStale = true;
+    if (!isNew) return;
+    this.allowances.own = 1;
+    for (const { store } of this.#drivers.values()) store.allow(1);
+  }
+
+  tick(now: Instant): void {
+    const hasGrants = this.#state.clusterVersion >= grantsSince;
+    if (hasGrants) {
+      this.#reads.tick(now);
+      this.accounts.tick(now);
+    }
+    if (now - this.#checkedAt < checkMs) return;
+    const passedMs = this.#checkedAt === longAgo ? 0 : now - this.#checkedAt;
+    this.#checkedAt = now;
+    this.#fixedFill = this.#options.engine.unevictableRatio();
+    if (!hasGrants) {
+      this.#allowShares();
+      return;
+    }
+    const { engine, memoryBytes } = this.#options;
+    this.#capacity = engine.capacity(passedMs, memoryBytes);
+    this.#grants.isStale = true;
+  }
+
+  /** Sends the reports and grants that are due. */
+  settle(now: Instant): void {
+    if (this.#state.clusterVersion < grantsSince) return;
+    this.accounts.settle(now);
+    this.#receiveLocal(now);
+    if (!this.#grants.isStale) return;
+    this.#show(this.#grants.settle(this.#contents(), now));
+    this.#receiveLocal(now);
   }
 
   /** Handles a "memory" message. @throws {DecodeError} when it is malformed */
-  receive(_from: NodeId, payload: Uint8Array, _now: Instant): void {
-    const { shards } = memoryMessage.decode(payload);
-    for (const { shard, hashes } of shards) this.#drivers.get(shard)?.store.noteReads(hashes);
+  receive(from: NodeId, payload: Uint8Array, now: Instant): void {
+    this.#take(from, memoryMessage.decode(payload), now);
+  }
+
+  #receiveLocal(now: Instant): void {
+    if (this.#local.length === 0) return;
+    const messages = this.#local;
+    this.#local = [];
+    for (const message of messages) this.#take(this.#options.self.node, message, now);
+  }
+
+  #take(from: NodeId, message: MemoryMessage, now: Instant): void {
+    if (message.kind === "reads") {
+      for (const { shard, hashes } of message.shards)
+        this.#drivers.get(shard)?.store.noteReads(hashes);
+      return;
+    }
+    const { self, wake } = this.#options;
+    // It is for an earlier process of this node (I15).
+    if (message.to !== self.incarnation) return;
+    if (message.kind === "report") this.#grants.receive(from, message, now);
+    else if (this.accounts.receive(from, message)) this.isRoomGranted = true;
+    const isDone =
+      message.kind === "report" ? from === self.node : !message.wantsAnswer && !this.isRoomGranted;
+    if (!isDone) wake();
   }
 
   #send(to: NodeId, message: MemoryMessage): void {
-    const payload = memoryMessage.encode(message);
-    this.#options.transport.send(to, "control", { kind: "memory", payload });
+    const { self, transport } = this.#options;
+    if (to === self.node) this.#local.push(message);
+    else transport.send(to, "control", { kind: "memory", payload: memoryMessage.encode(message) });
+  }
+
+  #contents(): NodeContents {
+    const { self, engine } = this.#options;
+    const replicas = [...this.#drivers.values()].flatMap(({ shard, record, store, replica }) => {
+      if (record === undefined || !hasMember(holdersOf(record), self)) return [];
+      // A read replica in another region limits nobody: it is given up if it does not fit.
+      const primary = hasMember(copiesOf(record), self) ? record.primary?.node : undefined;
+      const { slots } = record;
+      return {
+        shard,
+        primary,
+        usage: store.usage(),
+        isComplete: primary === undefined || replica.position().complete,
+        slots: slots.hi - slots.lo + 1,
+        reserved: this.#reservedBy(slots),
+      };
+    });
+    return { capacity: this.#capacity, bytesHere: engine.bytesUsed(), replicas };
+  }
+
+  #reservedBy(slots: Shard["slots"]): number {
+    let bytes = this.#reserved.get(slots);
+    if (bytes !== undefined) return bytes;
+    bytes = 0;
+    for (const namespace of this.#state.namespaces.values()) {
+      const { maxBytes, maxBytesPct } = namespace.config;
+      if (maxBytesPct === 0) bytes += partOf(maxBytes, namespace, slots);
+    }
+    this.#reserved.set(slots, bytes);
+    return bytes;
+  }
+
+  #show({ allowance, pinnedFill }: Pick<RoomPlan, "allowance" | "pinnedFill">): void {
+    const { logger, metrics } = this.#options;
+    if (this.#allowance === 1 && allowance < 1) {
+      logger.warn("memory is low; reducing shard budgets", { part: allowance });
+    }
+    this.#allowance = allowance;
+    metrics.gauge("holdfast_memory_allowance", allowance);
+    metrics.gauge("holdfast_unevictable_ratio", Math.max(pinnedFill, this.#fixedFill));
+  }
+
+  /** Limits the shards' contents to the memory available here and on the nodes of their copies. */
+  #allowShares(): void {
+    const { allowances } = this;
+    const isRoomAwaited = [...this.#drivers.values()].some(({ replica }) => replica.lacksRoom);
+    allowances.own = this.#options.engine.allowance(isRoomAwaited);
+    this.#show({ allowance: allowances.own, pinnedFill: 0 });
+    if (!allowances.areShort && !this.#areLimited) return;
+    this.#areLimited = allowances.areShort;
+    for (const { record, store } of this.#drivers.values()) {
+      store.allow(record === undefined ? allowances.own : allowances.of(copiesOf(record)));
+    }
   }
 }

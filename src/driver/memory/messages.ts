@@ -1,18 +1,59 @@
 // The messages about memory between the nodes that hold replicas of a shard (PROTOCOL §C2).
 
-import { bits32, list, message, struct, union, type ValueOf, within } from "../../base/shape.js";
-import type { ShardId } from "../../model/ids.js";
+import {
+  bits32,
+  counter,
+  flag,
+  list,
+  message,
+  signed,
+  struct,
+  union,
+  type ValueOf,
+  within,
+} from "../../base/shape.js";
+import type { Incarnation, ShardId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
+import { roomTerms, shardUsage } from "../../model/memory/room.js";
 
-/** The cluster version that introduced them. */
-export const memoryMessagesSince = 4;
+/** Milliseconds until a message is repeated, and until its receiver counts as silent. */
+export const repeatMs = 250;
+export const silentMs = 500;
 
 const shard = within<ShardId>(0, limits.shardsMax - 1);
+
+/** The two processes. Numbers grow with each message of their kind that the sender makes. */
+const head = { from: counter<Incarnation>(), to: counter<Incarnation>(), number: counter() };
 
 const kinds = union({
   /** A sample of the reads that the sender has answered. Only a hint for eviction policies. */
   reads: struct({ shards: list(struct({ shard, hashes: list(bits32) })) }),
+  /** Primary → node: its account there, and its shards with a replica there. */
+  report: struct({
+    ...head,
+    /** The grant that it obeys; 0 = none yet. */
+    grant: counter(),
+    /** False = it only confirms that grant. */
+    wantsAnswer: flag,
+    grown: signed,
+    pinned: signed,
+    wanted: counter(),
+    isEvicting: flag,
+    shards: list(struct({ shard, usage: shardUsage })),
+  }),
+  /** Node → primary. */
+  grant: struct({
+    ...head,
+    /** The last report that the node has received. */
+    report: counter(),
+    wantsAnswer: flag,
+    terms: roomTerms,
+    /** Replicas there whose filling must wait for room. */
+    paused: list(shard),
+  }),
 });
 
 export type MemoryMessage = ValueOf<typeof kinds>;
+export type Report = Extract<MemoryMessage, { kind: "report" }>;
+export type Grant = Extract<MemoryMessage, { kind: "grant" }>;
 export const memoryMessage = message(kinds);

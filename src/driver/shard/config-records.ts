@@ -78,7 +78,7 @@ function allNamespaces(after: Namespaces, store: ShardStore): NamespaceNews {
 }
 
 /** A shard's part of a budget. Where all keys are in one slot, its shard has everything. */
-function partOf(total: number, { id, config }: NamespaceRecord, slots: SlotRange): number {
+export function partOf(total: number, { id, config }: NamespaceRecord, slots: SlotRange): number {
   if (!config.oneSlot) return shareOf(total, slots);
   const home = homeSlotOf(id);
   return slots.lo <= home && home <= slots.hi ? total : 0;

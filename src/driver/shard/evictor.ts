@@ -1,9 +1,10 @@
-// Enforces a node's pooled budgets (ADR 24): evicts any excess incrementally, retries writes that
-// wait for memory, and ends overdrafts.
+// Enforces a node's pooled budgets (ADR 24) and memory grants (ADR 49): evicts any excess
+// incrementally, retries writes that wait for memory, and ends overdrafts.
 
 import { after, type Instant } from "../../base/time.js";
 import type { ShardId } from "../../model/ids.js";
 import type { CacheEngine } from "../../model/shard-store.js";
+import type { MemoryDriver } from "../memory/memory-driver.js";
 import { RoomWaits } from "./room-waits.js";
 import type { ShardDriver } from "./shard-driver.js";
 
@@ -18,20 +19,26 @@ export class Evictor {
   readonly trims = { left: trimsPerTick };
   readonly waits = new RoomWaits();
   readonly #engine: CacheEngine;
+  readonly #memory: MemoryDriver;
   readonly #drivers: ReadonlyMap<ShardId, ShardDriver>;
   /** Whether writes that wait for room may try again: items have left, or some time has passed. */
   #isRoomMade = false;
   /** undefined = there is no overdraft. */
   #overdraftsEnd: Instant | undefined;
 
-  constructor(engine: CacheEngine, drivers: ReadonlyMap<ShardId, ShardDriver>) {
+  constructor(
+    engine: CacheEngine,
+    drivers: ReadonlyMap<ShardId, ShardDriver>,
+    memory: MemoryDriver,
+  ) {
+    this.#memory = memory;
     this.#engine = engine;
     this.#drivers = drivers;
   }
 
   /** Whether items have left since the last tick, or a write waits. */
   get isBusy(): boolean {
-    return this.trims.left < trimsPerTick || this.waits.length > 0;
+    return this.trims.left < trimsPerTick || this.waits.length > 0 || this.#memory.accounts.hasDebt;
   }
 
   /** Runs a change by which copies may begin or cease to lead. */
@@ -53,21 +60,35 @@ export class Evictor {
     this.trims.left = trimsPerTick;
     this.waits.expire(now);
     this.#isRoomMade = this.waits.length > 0;
+    if (!this.#isRoomMade) this.#memory.accounts.forgetWishes();
   }
 
   /** Call it at the end of a turn, when all shards have logged their configs. */
   settle(now: Instant): void {
-    const engine = this.#engine;
-    if (!engine.isCrowded && this.waits.length === 0) return;
-    for (let hasLeft = true; hasLeft && engine.isCrowded && this.trims.left > 0; ) {
+    const memory = this.#memory;
+    memory.settle(now);
+    this.#isRoomMade ||= memory.isRoomGranted && this.waits.length > 0;
+    memory.isRoomGranted = false;
+    if (!this.#mustEvict() && this.waits.length === 0) return;
+    this.#makeRoom(now);
+    memory.settle(now);
+  }
+
+  #mustEvict(): boolean {
+    return this.#engine.isCrowded || this.#memory.accounts.hasDebt;
+  }
+
+  #makeRoom(now: Instant): void {
+    for (let hasLeft = true; hasLeft && this.#mustEvict() && this.trims.left > 0; ) {
       hasLeft = false;
       for (const driver of this.#drivers.values()) if (driver.trim(now)) hasLeft = true;
       this.#isRoomMade ||= hasLeft;
     }
     if (this.trims.left <= 0) return;
-    engine.endCrowding();
+    this.#engine.endCrowding();
     if (!this.#isRoomMade) return;
     this.#isRoomMade = false;
+    this.#memory.accounts.forgetWishes();
     this.waits.retry(now);
   }
 }

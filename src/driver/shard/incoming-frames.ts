@@ -2,12 +2,12 @@
 // appends each frame's acknowledgement covers (PROTOCOL §5). Hot path: bench:sdk.
 
 import type { Instant } from "../../base/time.js";
+import type { Allowances } from "../../compat/allowances.js";
 import type { Incarnation, NodeId, ShardId } from "../../model/ids.js";
 import type { PlainItem } from "../../model/plain-item.js";
 import type { Member } from "../../model/shard-map.js";
 import { decodeFrame, type OnDropped } from "../../replication/codec.js";
 import type { ReplicationMessage } from "../../replication/message.js";
-import type { Allowances } from "./allowances.js";
 import type { PairFrames } from "./pair-frames.js";
 import type { ShardDriver } from "./shard-driver.js";
 

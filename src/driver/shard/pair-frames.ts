@@ -1,6 +1,7 @@
 // Batches the replication messages of all shards by peer, so that each turn sends one frame per
 // peer and gets one acknowledgement. Hot path: bench:sdk.
 
+import type { Allowances } from "../../compat/allowances.js";
 import type { ClusterVersion } from "../../model/cluster-version.js";
 import type { NodeId } from "../../model/ids.js";
 import type { Member } from "../../model/shard-map.js";
@@ -8,7 +9,6 @@ import type { PeerTransport } from "../../ports/peer-transport.js";
 import { FrameEncoder } from "../../replication/codec.js";
 import type { Ack, Answer, ReplicationMessage } from "../../replication/message.js";
 import { Ledger, OwedAnswer } from "../../replication/pair-stream.js";
-import type { Allowances } from "./allowances.js";
 
 /** A frame leaves before the end of its turn once it has so many bytes. */
 const frameBytes = 96 * 1024;

@@ -15,7 +15,6 @@ import {
 } from "../../control/state/control-state.js";
 import type { Epoch, MapVersion, NodeId, ShardId } from "../../model/ids.js";
 import {
-  copiesOf,
   hasMember,
   holdersOf,
   isReplaced,
@@ -36,7 +35,6 @@ import type { ReplicaReady } from "../../replication/ready.js";
 import type { RestoredCopy } from "../../replication/sealed-copy.js";
 import type { HotKeys } from "../hot-keys/hot-keys.js";
 import { MemoryDriver } from "../memory/memory-driver.js";
-import { Allowances } from "./allowances.js";
 import { type NamespaceNews, namespaceNews } from "./config-records.js";
 import { Evictor } from "./evictor.js";
 import type { ShardFastPath } from "./fast-path.js";
@@ -73,9 +71,6 @@ export type ShardTableOptions = ReplicaReportsOptions & {
 /** If a tick comes so many milliseconds late, the event loop counts as overloaded. */
 const lateTickMs = 25;
 
-/** Ticks between two checks of the memory in use: a quarter of a second. */
-const ticksPerAllowance = 10;
-
 /** Copies that rest get a tick in so many milliseconds: expired items and heartbeats can wait. */
 const restMs = contactMs / 2;
 
@@ -103,10 +98,6 @@ export class ShardTable {
   readonly #dropAt = new Map<ShardId, Instant>();
   readonly #frames: PairFrames;
   readonly #incoming: IncomingFrames;
-  readonly #allowances = new Allowances();
-  /** Whether some shards may only fill a part of their shares. */
-  #areLimited = false;
-  #ticks = 0;
   #state: ControlState = initialControlState;
   readonly #reclaimer: Reclaimer;
   readonly #reports: ReplicaReports;
@@ -129,18 +120,20 @@ export class ShardTable {
 
   constructor(options: ShardTableOptions) {
     this.#options = options;
-    this.#frames = new PairFrames(options.self, options.transport, this.#allowances);
+    this.memory = new MemoryDriver(options, this.#drivers);
+    const { allowances, accounts } = this.memory;
+    this.#pacer.isPaused = (node, shard) => accounts.isPaused(node, shard);
+    this.#frames = new PairFrames(options.self, options.transport, allowances);
     this.#incoming = new IncomingFrames({
       self: options.self.incarnation,
       drivers: this.#drivers,
       frames: this.#frames,
-      allowances: this.#allowances,
+      allowances,
       drain: this.#drain,
       drainSoon: (driver) => this.#dirty.add(driver),
       onDropped: (shard, items) => this.#reports.noteDroppedItems(shard, items),
     });
-    this.room = new Evictor(options.engine, this.#drivers);
-    this.memory = new MemoryDriver(options, this.#drivers);
+    this.room = new Evictor(options.engine, this.#drivers, this.memory);
     this.longSteps = new LongSteps(options);
     this.#reports = new ReplicaReports(options);
     this.#logMemory = new LogMemory(options.memoryBytes);
@@ -191,6 +184,7 @@ export class ShardTable {
     const follow = (): void => this.#followMap(next, before, now);
     if (this.#changesEpochs(next)) this.room.reassign(follow, now, this.#awaited.size > 0);
     else follow();
+    this.memory.configure(next);
     if (next.namespaces !== before.namespaces) this.#noteNamespaces(before.namespaces);
     if (next.nodes !== before.nodes) this.#forgetRemoved(next);
   }
@@ -222,7 +216,7 @@ export class ShardTable {
       if (state !== "GONE") continue;
       this.#frames.forget(id);
       this.#contacts.forget(id);
-      this.#allowances.learn(id, 1);
+      this.memory.allowances.learn(id, 1);
     }
   }
 
@@ -254,6 +248,7 @@ export class ShardTable {
     for (const driver of this.#drivers.values()) {
       driver.logConfigs(this.#state, now, { before, news });
     }
+    this.memory.accounts.reportAll();
     // That a version is in effect is what the leader told, so it need not hear of it.
     const isNews = ({ name, version }: NamespaceRecord) => before.get(name)?.version !== version;
     if (news.removed.length > 0 || news.changed.some(isNews)) this.#options.onNews();
@@ -284,6 +279,7 @@ export class ShardTable {
     if (copy.dropped > 0) this.#reports.noteDroppedItems(store.shard, copy.dropped);
     this.#open(store, this.#state, { restored: { copy, now } });
     if (shard !== undefined) this.#configure(shard, this.#state, now);
+    this.memory.configure(this.#state, true);
     this.#options.wake();
   }
 
@@ -323,10 +319,11 @@ export class ShardTable {
     else this.#quietTicks++;
     this.#tickedAt = now;
     this.#frames.answerAll();
-    this.memory.tick(now, this.#state);
+    this.memory.tick(now);
     this.#options.origins.tick(now);
     if (this.#options.origins.hasNews()) this.#options.onNews();
-    if (this.#ticks++ % ticksPerAllowance === 0) this.#allow();
+    if (areAllDue)
+      this.#options.metrics.gauge("holdfast_replication_log_bytes", this.#logMemory.bytes);
     this.#options.wake();
   }
 
@@ -426,26 +423,6 @@ export class ShardTable {
   #dropRead(): void {
     if (this.#reading !== undefined) this.#options.engine.drop(this.#reading);
     this.#reading = undefined;
-  }
-
-  /** Limits the shards' contents to the memory available here and on the nodes of their copies. */
-  #allow(): void {
-    const { engine, logger, metrics } = this.#options;
-    const allowances = this.#allowances;
-    const before = allowances.own;
-    let isRoomAwaited = false;
-    for (const { replica } of this.#drivers.values()) if (replica.lacksRoom) isRoomAwaited = true;
-    allowances.own = engine.allowance(isRoomAwaited);
-    if (before === 1 && allowances.own < 1) {
-      logger.warn("memory is low; reducing shard budgets", { part: allowances.own });
-    }
-    metrics.gauge("holdfast_memory_allowance", allowances.own);
-    metrics.gauge("holdfast_replication_log_bytes", this.#logMemory.bytes);
-    if (!allowances.areShort && !this.#areLimited) return;
-    this.#areLimited = allowances.areShort;
-    for (const { record, store } of this.#drivers.values()) {
-      store.allow(record === undefined ? allowances.own : allowances.of(copiesOf(record)));
-    }
   }
 
   /** Whether this process is so busy that callers notice. Moves then have to wait. */

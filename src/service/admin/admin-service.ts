@@ -3,10 +3,11 @@
 
 import { after, type Instant } from "../../base/time.js";
 import { applyCommand } from "../../control/commands/apply.js";
-import { roomFor } from "../../control/commands/budget.js";
+import { budgetSites, roomFor } from "../../control/commands/budget.js";
 import type { Command, CommandResult, SetNamespace } from "../../control/commands/command.js";
 import { firstVersionOf } from "../../control/commands/command.js";
 import type { ControlState, NamespaceRecord } from "../../control/state/control-state.js";
+import { copiesAt } from "../../control/state/sites.js";
 import type { NodeDriver } from "../../driver/node.js";
 import type { ControlPlaneWish } from "../../driver/raft/voter-changes.js";
 import { CacheError } from "../../model/cache-error.js";
@@ -429,9 +430,10 @@ function explained(
   if (code !== "BUDGET_EXCEEDED") return message;
   // The message is part of the state that all releases must compute alike.
   const sizes = /(need|have) (\d+)(?: bytes)?/g;
-  if (!isBudget) return message.replace(sizes, (_, verb, bytes) => `${verb} ${mibText(+bytes)}`);
+  if (!isBudget || message.startsWith("one_slot"))
+    return message.replace(sizes, (_, verb, bytes) => `${verb} ${mibText(+bytes)}`);
   const { name, config } = command;
-  const copies = `the replication factor is ${state.settings.copies}`;
+  const copies = `the replication factor is ${copiesAt(budgetSites(state))}`;
   const room = roomFor(name, state);
   const most = room === 0 ? "no memory is left" : `at most max_bytes=${mibText(room)} fits`;
   const asked = `max_bytes=${mibText(config.maxBytes)} of ${name}`;

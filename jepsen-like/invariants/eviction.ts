@@ -1,0 +1,14 @@
+// I42: no record evicts an item that its namespace's policy protects.
+
+import { fromUtf8 } from "../../src/base/bytes.js";
+import type { DataRecord } from "../../src/model/data-record.js";
+import { demand } from "./violation.js";
+
+/** Workloads write such keys only without a TTL, and only where those are never evicted. */
+export const lastingPrefix = "lasting-";
+
+export function checkEviction(record: DataRecord): void {
+  if (record.kind !== "evict") return;
+  const key = fromUtf8(record.key);
+  demand(!key.startsWith(lastingPrefix), "I42", () => `${key} was evicted`);
+}

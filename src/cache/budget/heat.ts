@@ -1,0 +1,75 @@
+// Estimates how many bytes of each namespace and shard were read recently. Items have no time of
+// last use, so one is kept for a sample in which large items are likelier. Hot path: bench:resp.
+
+/** The number of items in the sample of a full node. */
+const sampleSize = 1024;
+/** Milliseconds for which a read makes an item hot. */
+const hotMs = 30_000;
+
+/** The items of one namespace in one replica. */
+export type Heated = { hotBytes: number };
+
+type Entry = { readonly owner: Heated; readonly bytes: number; readAt: number };
+
+export class Heat {
+  readonly #entries = new Map<number, Entry>();
+  /** The bytes that each item of the sample stands for, at least. */
+  #quantum = Number.POSITIVE_INFINITY;
+  /** 2³¹ ÷ that. */
+  #scale = 0;
+  #now = 0;
+
+  /** Sets the node's memory for items. Nothing is sampled before the first call. */
+  sizeFor(capacity: number): void {
+    if (this.#scale > 0) return;
+    this.#quantum = Math.ceil(capacity / sampleSize);
+    this.#scale = 2 ** 31 / this.#quantum;
+  }
+
+  read(owner: Heated, hash: number, bytes: number): void {
+    if (this.#isSampled(hash, bytes)) this.#enter(owner, hash, bytes, this.#now);
+  }
+
+  /** An item has another footprint. 0 = it was not there, or is gone. */
+  resized(owner: Heated, hash: number, before: number, after: number): void {
+    if (owner.hotBytes === 0 || !this.#isSampled(hash, before)) return;
+    const entry = this.#entries.get(hash | 0);
+    if (entry?.owner !== owner) return;
+    if (this.#isSampled(hash, after)) this.#enter(owner, hash, after, entry.readAt);
+    else this.#remove(hash | 0, entry);
+  }
+
+  /** Known for every item that is larger than a thousandth of the node's memory. */
+  isHot(hash: number): boolean {
+    return this.#entries.has(hash | 0);
+  }
+
+  /** So many milliseconds have passed. */
+  pass(ms: number): void {
+    this.#now += ms;
+    for (const [hash, entry] of this.#entries) {
+      if (this.#now - entry.readAt > hotMs) this.#remove(hash, entry);
+    }
+  }
+
+  #isSampled(hash: number, bytes: number): boolean {
+    return Math.imul(hash, 0x9e3779b1) >>> 1 < bytes * this.#scale;
+  }
+
+  #enter(owner: Heated, hash: number, size: number, readAt: number): void {
+    const bytes = Math.max(size, this.#quantum);
+    const entry = this.#entries.get(hash | 0);
+    if (entry?.owner === owner && entry.bytes === bytes) {
+      entry.readAt = readAt;
+      return;
+    }
+    if (entry !== undefined) entry.owner.hotBytes -= entry.bytes;
+    owner.hotBytes += bytes;
+    this.#entries.set(hash | 0, { owner, bytes, readAt });
+  }
+
+  #remove(hash: number, { owner, bytes }: Entry): void {
+    owner.hotBytes -= bytes;
+    this.#entries.delete(hash);
+  }
+}

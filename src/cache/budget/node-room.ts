@@ -1,0 +1,215 @@
+// Makes a write fit the room that the nodes of its shard have granted, and evicts what a full node
+// asks for (PROTOCOL §C2). Hot path: bench:resp.
+
+import type { ShardTime } from "../../model/ids.js";
+import { limits } from "../../model/limits.js";
+import { evictionScore, type RoomAccount, type ShardUsage } from "../../model/memory/room.js";
+import type { Eviction } from "../../model/shard-store.js";
+import type { Handle } from "../eviction/item-access.js";
+import type { Namespace } from "../namespace.js";
+import type { Holder, ShardState } from "../shard-state.js";
+import type { Demand, Shortage } from "./budget.js";
+import type { Budget } from "./shared-budget.js";
+import { type Choice, Victims } from "./victims.js";
+
+/** The part of a node's memory that writes may add beyond their room if they help to empty it. */
+const marginPart = 1 / 32;
+/** The part of it that one ranking of the namespaces lasts for. */
+const rankedPart = 1 / 256;
+/** An item of this part of it is not evicted while it is hot and colder ones exist. */
+const hugePart = 1 / 8;
+
+/** Namespaces in the order in which they are evicted, each as one of its shards has it. */
+type Ranking = { readonly payers: readonly Holder[]; readonly evictsFixed: boolean; left: number };
+
+const rankings = new WeakMap<RoomAccount, Ranking>();
+
+/** Whether an item of so many bytes surely fits on all nodes, whatever it replaces. */
+export function hasNodeRoom(
+  { accounts }: ShardState,
+  namespace: Namespace,
+  bytes: number,
+): boolean {
+  for (let at = 0; at < accounts.length; at++) {
+    const account = accounts[at]!;
+    if (account.room - account.wanted < bytes) return false;
+    if (namespace.mayPinPool && account.pinnedRoom < bytes) return false;
+  }
+  return true;
+}
+
+/**
+ * Adds the victims that make a write fit on all nodes. Returns why it does not; undefined = it does.
+ * @param choice the victims that the namespace's own limits demand
+ */
+export function makeNodeRoom(writer: Holder, demand: Demand, choice: Choice): Shortage | undefined {
+  const { state, namespace } = writer;
+  const { bytes } = demand.growth;
+  if (bytes <= 0) return undefined;
+  for (const account of state.accounts) {
+    const margin = demand.mayExceedLimit ? account.terms.capacity * marginPart : 0;
+    const isPinned = namespace.mayPinPool && (demand.isLasting || !namespace.evicts);
+    // ⚑ pinned-keeps-out-of-reservations
+    if (isPinned && bytes > account.pinnedRoom + margin) return "node-full";
+    const shortage = fitOn(writer, account, demand, choice);
+    if (shortage === undefined || (shortage === "node-full" && bytes <= account.room + margin)) {
+      continue;
+    }
+    if (shortage === "node-later") account.wanted = Math.max(account.wanted, bytes);
+    return shortage;
+  }
+  return undefined;
+}
+
+function fitOn(
+  writer: Holder,
+  account: RoomAccount,
+  demand: Demand,
+  choice: Choice,
+): Shortage | undefined {
+  const { bytes } = demand.growth;
+  const { terms, isSilent } = account;
+  // Smaller writes leave the room that is being made for a waiting one.
+  const room = account.room - (bytes < account.wanted ? account.wanted : 0);
+  const lack = bytes - Math.max(0, room) - freedOn(account, writer.state, choice);
+  // ⚑ write-needs-room
+  if (lack <= 0) return undefined;
+  if (terms.isFull) account.evicted += lack;
+  if (terms.isFull && (isSilent || !terms.defersToPeer)) {
+    const { replaced, now } = demand;
+    const need = { account, bytes: lack, max: limits.evictionsPerWriteMax, replaced, now };
+    const { left, isCutShort } = take(writer, need, choice);
+    // Items that were in the way are gone by the next choice, which pays this debt.
+    const isNearly = isCutShort && left - account.room <= terms.capacity * rankedPart;
+    if (left <= 0 || isNearly) return undefined;
+  }
+  // ⚑ nobody-waits-for-silence
+  if (isSilent) return undefined;
+  return terms.isFull && bytes > terms.largestWrite ? "node-full" : "node-later";
+}
+
+/** Up to `max` evictions that pay the debts to the nodes of a shard. */
+export function payDebts(state: ShardState, max: number): readonly Eviction[] {
+  const choice: Choice = { evictions: [], items: [] };
+  for (const account of state.accounts) {
+    if (account.debt === 0) continue;
+    const bytes = account.debt - freedOn(account, state, choice);
+    const before = choice.items.length;
+    if (bytes <= 0 || before >= max) continue;
+    const need = { account, bytes, max, replaced: [], now: 0 as ShardTime };
+    const { left, isCutShort } = take({ state }, need, choice);
+    account.isStuck = choice.items.length === before && !isCutShort;
+    account.shortBy = account.isStuck ? 0 : Math.max(0, account.shortBy - (bytes - left));
+  }
+  return choice.evictions;
+}
+
+function freedOn(account: RoomAccount, state: ShardState, { items }: Choice): number {
+  let bytes = 0;
+  for (const item of items) {
+    if (state.heirOf(item)?.state.accounts.includes(account)) bytes += state.items.bytes(item);
+  }
+  return bytes;
+}
+
+type Need = {
+  readonly account: RoomAccount;
+  readonly bytes: number;
+  /** The most victims of the whole choice. */
+  readonly max: number;
+  readonly replaced: readonly Handle[];
+  readonly now: ShardTime;
+};
+
+/** Takes victims on one node from one namespace after the other. Returns the bytes still lacking. */
+function take(
+  { state, namespace }: { readonly state: ShardState; readonly namespace?: Namespace },
+  need: Need,
+  choice: Choice,
+): { readonly left: number; readonly isCutShort: boolean } {
+  const { account, max } = need;
+  const lack = { bytes: need.bytes, items: 0 };
+  const hugeBytes = account.terms.capacity * hugePart;
+  for (let round = 0; round < 3; round++) {
+    if (round === 2 && account.terms.hasColderPeer) break;
+    const ranking = rankingFor(state, account, round > 0);
+    // The ranking is renewed if it has not sufficed. Huge hot items come last.
+    const sparesFrom = round < 2 ? hugeBytes : Number.POSITIVE_INFINITY;
+    for (const payer of ranking.payers) {
+      if (choice.items.length >= max) return { left: lack.bytes, isCutShort: true };
+      const isOwn = payer.namespace.budget === namespace?.budget;
+      const holder = isOwn ? { state, namespace } : payer;
+      const scope = { account, sparesFrom };
+      const victims = new Victims(holder, lack, need.replaced, max, choice, scope);
+      const before = lack.bytes;
+      if (isOwn) victims.takeExpired(need.now);
+      victims.takeColdest(isOwn ? need.now : (0 as ShardTime));
+      ranking.left -= before - lack.bytes;
+      if (lack.bytes <= 0 || victims.areCutShort) {
+        return { left: lack.bytes, isCutShort: victims.areCutShort };
+      }
+    }
+  }
+  return { left: lack.bytes, isCutShort: false };
+}
+
+function rankingFor(state: ShardState, account: RoomAccount, mustBeNew: boolean): Ranking {
+  const { evictsFixed, capacity } = account.terms;
+  const known = rankings.get(account);
+  const isValid =
+    known !== undefined &&
+    known.left > 0 &&
+    known.evictsFixed === evictsFixed &&
+    known.payers.every(({ namespace }) => namespace.budget.isCommon && namespace.evicts);
+  if (isValid && !mustBeNew) return known;
+  const scored = [...state.memory.budgets.all()].flatMap((budget) => {
+    // ⚑ pool-pays-first
+    const mayPay = evictsFixed || budget.weight > 0;
+    return (mayPay ? scoreOf(budget, account) : undefined) ?? [];
+  });
+  scored.sort((a, b) => Number(b.isFixed) - Number(a.isFixed) || b.score - a.score);
+  const payers = scored.map(({ payer }) => payer);
+  const ranking = { payers, evictsFixed, left: capacity * rankedPart };
+  rankings.set(account, ranking);
+  return ranking;
+}
+
+/** The pool's namespaces rank by cold bytes for their weight, the others by the use of their size. */
+function scoreOf({ members, weight }: Budget, account: RoomAccount) {
+  const sum = { bytes: 0, hot: 0, share: 1 };
+  let payer: Holder | undefined;
+  for (const member of members) {
+    const isThere = member.host.accounts.includes(account);
+    if (!isThere || !member.order.gives || member.evictableBytes() === 0) continue;
+    payer = { state: member.host, namespace: member };
+    sum.bytes += member.evictableBytes();
+    sum.hot += member.hotBytes;
+    sum.share += member.settings.shareBytes;
+  }
+  const isFixed = weight === 0;
+  // ⚑ cold-namespace-pays
+  const score = isFixed ? sum.bytes / sum.share : evictionScore(sum) / weight;
+  return payer && { payer, isFixed, score };
+}
+
+/** What a replica holds, by who could evict it. */
+export function usageOf(states: readonly ShardState[]): ShardUsage {
+  const [pool, fixed] = [
+    { bytes: 0, hot: 0 },
+    { bytes: 0, hot: 0 },
+  ];
+  let bytes = 0;
+  let poolPinned = 0;
+  for (const namespace of states.flatMap(({ namespaces }) => [...namespaces.values()])) {
+    // Its items are about to be freed.
+    if (namespace.droppedAt !== 0) continue;
+    const evictable = namespace.evictableBytes();
+    const isInPool = namespace.host.memory.budgets.weightOf(namespace.id) > 0;
+    const sum = isInPool ? pool : fixed;
+    sum.bytes += evictable;
+    sum.hot += Math.min(evictable, namespace.hotBytes);
+    bytes += namespace.heldBytes();
+    if (isInPool) poolPinned += namespace.heldBytes() - evictable;
+  }
+  return { bytes, pool, fixed, poolPinned };
+}

@@ -1,0 +1,223 @@
+// Divides a node's free memory among the primaries of its replicas, or decides which of them must
+// evict. A pure function of what they have reported (PROTOCOL §C2).
+
+import type { NodeId, ShardId } from "../../model/ids.js";
+import {
+  evictionScore,
+  pinnedOf,
+  poolPart,
+  type RoomTerms,
+  type ShardUsage,
+} from "../../model/memory/room.js";
+
+/** A node is full when less than this part is free. */
+const fullPart = 0.05;
+/** What the pool keeps however much fixed namespaces use: this part of the memory, at most. */
+const poolFloor = { part: 1 / 32, bytes: 1024 * 1024 };
+/** A primary that evicts gets room from one whose score per slot is this many times its own. */
+const unevenFrom = 1.25;
+/** From this ratio on, its writes wait for that room instead of evicting. */
+const defersFrom = 2;
+/** The part of the memory that moves between primaries in one round. */
+const movedPart = 1 / 64;
+/** A debt is assigned in so many pieces. */
+const pieces = 16;
+
+export type PlannedReplica = {
+  readonly shard: ShardId;
+  /** undefined = no primary draws on a grant for it. */
+  readonly primary: NodeId | undefined;
+  /** What the shard holds, which a replica that lags or is being filled will hold soon. */
+  readonly usage: ShardUsage;
+  readonly bytesHere: number;
+  readonly isComplete: boolean;
+  readonly slots: number;
+  /** Its share of the namespaces with a fixed size. */
+  readonly reserved: number;
+};
+
+export type Claimant = {
+  readonly node: NodeId;
+  readonly wanted: number;
+  /** Whether its writes have recently evicted for lack of room here. */
+  readonly isEvicting: boolean;
+  /** The room that it may still use, by all grants that may be in force. */
+  readonly held: number;
+  /** Whether it does not confirm, so that this room will not come back soon. */
+  readonly isSilent: boolean;
+};
+
+export type RoomBasis = {
+  readonly capacity: number;
+  /** All items here, including those of replicas that are being dropped or loaded. */
+  readonly bytesHere: number;
+  readonly replicas: readonly PlannedReplica[];
+  readonly claimants: readonly Claimant[];
+};
+
+export type RoomPlan = {
+  /** By claimant. Negative room must be evicted. */
+  readonly shares: readonly ({ readonly room: number } & Pick<
+    RoomTerms,
+    "hasColderPeer" | "defersToPeer"
+  >)[];
+  readonly pinnedRoom: number;
+  readonly largestWrite: number;
+  readonly isFull: boolean;
+  readonly evictsFixed: boolean;
+  /** Replicas whose filling must wait for room. */
+  readonly paused: readonly ShardId[];
+  /** The fraction of the reservations and missing replicas that fits; 1 = all. */
+  readonly allowance: number;
+  /** How full the node is for the pool's unevictable items, from 0 to 1. */
+  readonly pinnedFill: number;
+};
+
+export function planRoom(basis: RoomBasis): RoomPlan {
+  const { capacity, claimants } = basis;
+  const { counted, paused, pinnedNeeded } = admit(basis);
+  const used = sum(counted, ({ usage }) => usage.bytes);
+  const pool = sum(counted, ({ usage }) => usage.pool.bytes);
+  const fixed = sum(counted, ({ usage }) => usage.fixed.bytes);
+  const target = Math.min(capacity, capacity * poolPart + (used - pool) * (1 - poolPart));
+  const floor = Math.min(poolFloor.bytes, capacity * poolFloor.part);
+  const evictsFixed = pool <= floor && fixed > 0;
+  const givers = claimants.map(({ node, isSilent }) => {
+    const giver = giverOf(node, counted, evictsFixed);
+    return isSilent ? { ...giver, bytes: 0 } : giver;
+  });
+  const free = target - used;
+  const largestWrite = Math.max(0, free + pool + fixed);
+  const needs = claimants.map(({ wanted }) => (wanted <= largestWrite ? wanted : 0));
+  const stuck = sum(claimants, ({ held, isSilent }) => (isSilent ? held : 0));
+  const isFull = free - stuck - sum(needs, (bytes) => bytes) < capacity * fullPart;
+  const top = Math.max(0, ...givers.map(levelOf));
+  const wishes = claimants.map(({ isEvicting }, at) => {
+    const giver = givers[at]!;
+    const gap = top - levelOf(giver) * unevenFrom;
+    const moved = isFull && isEvicting && gap > 0 ? (gap * giver.slots) / 4 : 0;
+    return Math.max(needs[at]!, Math.min(moved, capacity * movedPart));
+  });
+  // Fixed namespaces keep their reservations while the pool can pay.
+  const debtMax = evictsFixed || fixed === 0 ? used : Math.max(0, pool - floor / 2);
+  const debts = assign(Math.min(debtMax, sum(wishes, (bytes) => bytes) - free), givers);
+  const rooms = divide(free - unexplainedBytes(basis, counted), wishes, claimants);
+  const reserved = sum(counted, (replica) => replica.reserved);
+  const poolPinned = sum(counted, ({ usage }) => usage.poolPinned);
+  const pinnedMax = Math.max(capacity * poolPart - reserved, capacity * poolFloor.part);
+  const needed = Math.max(pinnedNeeded, isFull && evictsFixed ? reserved + poolPinned : 0);
+  return {
+    shares: givers.map((giver, at) => ({
+      room: Math.floor(debts[at]! > 0 ? -debts[at]! : rooms[at]!),
+      hasColderPeer: levelOf(giver) < top,
+      defersToPeer: (top - levelOf(giver) * defersFrom) * giver.slots > capacity * movedPart,
+    })),
+    pinnedRoom: Math.floor(pinnedMax - poolPinned),
+    largestWrite: Math.floor(largestWrite),
+    isFull,
+    evictsFixed,
+    paused,
+    allowance: needed > capacity ? capacity / needed : 1,
+    pinnedFill: poolPinned === 0 ? 0 : Math.min(1, poolPinned / pinnedMax),
+  };
+}
+
+/**
+ * Room is made for an incomplete replica unless what cannot be evicted would not fit. It is filled
+ * once that room is there, so that no copy is begun in vain.
+ */
+function admit({ capacity, replicas, bytesHere }: RoomBasis) {
+  const counted = replicas.filter(({ isComplete }) => isComplete);
+  const paused: ShardId[] = [];
+  let pinned = sum(counted, ({ usage }) => pinnedOf(usage));
+  let pinnedNeeded = pinned;
+  let taken = bytesHere;
+  for (const replica of replicas) {
+    if (replica.isComplete) continue;
+    const more = pinnedOf(replica.usage);
+    const missing = Math.max(0, replica.usage.bytes - replica.bytesHere);
+    pinnedNeeded += more;
+    // ⚑ no-room-for-the-hopeless
+    const canFit = pinned + more <= capacity;
+    // ⚑ room-before-filling
+    const fitsNow = canFit && taken + missing <= capacity;
+    if (fitsNow) taken += missing;
+    else paused.push(replica.shard);
+    if (!canFit) continue;
+    pinned += more;
+    counted.push(replica);
+  }
+  return { counted, paused, pinnedNeeded };
+}
+
+/** What is here beyond the reports and the grants: evictions that have yet to arrive, for example. */
+function unexplainedBytes(basis: RoomBasis, counted: readonly PlannedReplica[]): number {
+  const beyond = new Map<NodeId | undefined, number>();
+  for (const { primary, usage, bytesHere } of counted) {
+    beyond.set(primary, (beyond.get(primary) ?? 0) + Math.max(0, bytesHere - usage.bytes));
+  }
+  const uncounted = basis.bytesHere - sum(counted, ({ bytesHere }) => bytesHere);
+  const ungranted = sum(basis.claimants, ({ node, held }) =>
+    Math.max(0, (beyond.get(node) ?? 0) - held),
+  );
+  return Math.max(0, uncounted) + ungranted;
+}
+
+/** What a primary could evict here, in the class of namespaces that pays. */
+type Giver = { bytes: number; score: number; readonly slots: number };
+
+function giverOf(node: NodeId, replicas: readonly PlannedReplica[], evictsFixed: boolean): Giver {
+  const own = replicas.filter(({ primary }) => primary === node);
+  const paying = own.map(({ usage }) => (evictsFixed ? usage.fixed : usage.pool));
+  return {
+    bytes: sum(paying, ({ bytes }) => bytes),
+    // ⚑ cold-primary-pays
+    score: sum(paying, evictionScore),
+    slots: Math.max(
+      1,
+      sum(own, ({ slots }) => slots),
+    ),
+  };
+}
+
+function levelOf({ bytes, score, slots }: Giver): number {
+  return bytes > 0 ? Math.max(1, score) / slots : 0;
+}
+
+/** Assigns a debt piece by piece to whoever has the most cold data for its slots. */
+function assign(debt: number, before: readonly Giver[]): number[] {
+  const givers = before.map((giver) => ({ ...giver }));
+  const piece = Math.ceil(debt / pieces);
+  for (let left = debt; left > 0 && givers.length > 0; ) {
+    const giver = givers.reduce((a, b) => (levelOf(b) > levelOf(a) ? b : a));
+    const bytes = Math.min(piece, left, giver.bytes);
+    if (bytes <= 0) break;
+    giver.bytes -= bytes;
+    giver.score -= bytes;
+    left -= bytes;
+  }
+  return givers.map(({ bytes }, at) => before[at]!.bytes - bytes);
+}
+
+/** Wishes are met one after the other, and the rest is divided equally. */
+function divide(free: number, wishes: readonly number[], claimants: readonly Claimant[]): number[] {
+  let left = Math.max(0, free);
+  const met = wishes.map((wish) => {
+    const bytes = Math.min(left, wish);
+    left -= bytes;
+    return bytes;
+  });
+  // ⚑ room-is-granted-once
+  let unclaimed = Math.max(0, free - sum(claimants, ({ held }) => held));
+  return claimants.map(({ held }, at) => {
+    const room = Math.min(met[at]! + left / claimants.length, held + unclaimed);
+    unclaimed -= Math.max(0, room - held);
+    return room;
+  });
+}
+
+function sum<T>(all: readonly T[], of: (one: T) => number): number {
+  let total = 0;
+  for (const one of all) total += of(one);
+  return total;
+}

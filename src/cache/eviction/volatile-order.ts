@@ -1,0 +1,120 @@
+// The order of `volatile-lru` and `volatile-lfu`. Items without a TTL are kept in a list of their
+// own, so that choosing a victim never passes over them.
+
+import { assert } from "../../base/assert.js";
+import type { PolicyOrder } from "./eviction-order.js";
+import { HandleList } from "./handle-list.js";
+import type { Handle, ItemAccess } from "./item-access.js";
+import type { LateUses } from "./late-uses.js";
+import type { Visit } from "./rule.js";
+
+/** The mark of an item without a TTL. The order of the others uses only lower ones. */
+export const lastingMark = 64;
+
+export class VolatileOrder implements PolicyOrder {
+  readonly #items: ItemAccess;
+  readonly #expiring: PolicyOrder;
+  readonly #lasting: HandleList;
+
+  constructor(items: ItemAccess, expiring: PolicyOrder) {
+    this.#items = items;
+    this.#expiring = expiring;
+    this.#lasting = new HandleList(items);
+  }
+
+  get size(): number {
+    return this.#expiring.size + this.#lasting.size;
+  }
+
+  get tableBytes(): number {
+    return this.#expiring.tableBytes;
+  }
+
+  insert(item: Handle): void {
+    if (this.#hasTtl(item)) this.#expiring.insert(item);
+    else this.#addLasting(item);
+  }
+
+  seed(item: Handle, frequency: number): void {
+    if (this.#hasTtl(item)) this.#expiring.seed(item, frequency);
+    else this.#addLasting(item);
+  }
+
+  adopt(item: Handle, frequency: number): void {
+    if (this.#hasTtl(item)) this.#expiring.adopt(item, frequency);
+    else this.#addLasting(item);
+  }
+
+  /** Every change of a TTL comes with a use, so this is where items change sides. */
+  hit(item: Handle): void {
+    const isListed = this.#isListed(item);
+    if (isListed === this.#hasTtl(item)) {
+      this.remove(item, false);
+      this.insert(item);
+    } else if (isListed) this.#lasting.moveToHottest(item);
+    else this.#expiring.hit(item);
+  }
+
+  hitAll(uses: LateUses): void {
+    uses.each((item) => this.hit(item));
+  }
+
+  remove(item: Handle, evicted: boolean): void {
+    if (this.#isListed(item)) this.#lasting.remove(item);
+    else this.#expiring.remove(item, evicted);
+  }
+
+  moved(from: Handle, to: Handle): void {
+    if (this.#isListed(to)) this.#lasting.moved(to);
+    else this.#expiring.moved(from, to);
+  }
+
+  grew(item: Handle, bytes: number): void {
+    if (this.#isListed(item)) this.#lasting.grew(bytes);
+    else this.#expiring.grew(item, bytes);
+  }
+
+  visit(visit: Visit): void {
+    this.#expiring.visit(visit);
+  }
+
+  visitExempt(visit: Visit): void {
+    for (let item = this.#lasting.coldest; item && visit(item); ) item = this.#items.hotter(item);
+  }
+
+  hottest(): Handle {
+    return this.#lasting.hottest || this.#expiring.hottest();
+  }
+
+  visitHottest(visit: Visit): void {
+    if (this.#lasting.visitHottest(visit)) this.#expiring.visitHottest(visit);
+  }
+
+  mostUsed(): readonly number[] {
+    return this.#expiring.mostUsed();
+  }
+
+  frequency(item: Handle): number {
+    return this.#isListed(item) ? 1 : this.#expiring.frequency(item);
+  }
+
+  checkInvariants(): void {
+    this.#expiring.checkInvariants();
+    this.#lasting.checkInvariants((item) => {
+      assert(this.#isListed(item) && !this.#hasTtl(item), "only items without a TTL are exempt");
+    });
+  }
+
+  #hasTtl(item: Handle): boolean {
+    return this.#items.expiresAt?.(item) !== 0;
+  }
+
+  #isListed(item: Handle): boolean {
+    return this.#items.mark(item) === lastingMark;
+  }
+
+  #addLasting(item: Handle): void {
+    this.#items.setMark(item, lastingMark);
+    this.#lasting.addHottest(item);
+  }
+}

@@ -1,0 +1,104 @@
+// Memory pressure before cluster version 4. Every replication frame carries the fraction of their
+// budgets that the sender has memory for, and a primary obeys the lowest among its replicas.
+
+import type { NodeId } from "../model/ids.js";
+import type { Member } from "../model/shard-map.js";
+
+/** The memory that one namespace of one shard uses here, and its share, in bytes. */
+export type Holding = {
+  readonly bytes: number;
+  readonly shareBytes: number;
+  /** Whether it evicts items at all. */
+  readonly evicts: boolean;
+};
+
+/** A holding that uses less of its allowance than this needs little more than it has. */
+const fullFrom = 0.9;
+/**
+ * Every namespace keeps this part of its share. If memory is still short, new copies stay away,
+ * rather than evicting everything else.
+ */
+const leastAllowance = 0.25;
+
+/**
+ * The largest part of their shares that all namespaces may fill so that they fit together; 1 = all
+ * of it. A namespace that needs less leaves the rest to the others.
+ * @param bytesMax the memory for all
+ * @param before the part that they may fill now
+ */
+export function allowanceFor(
+  holdings: readonly Holding[],
+  bytesMax: number,
+  before: number,
+): number {
+  let room = bytesMax;
+  let shares = 0;
+  const wishes: { readonly bytes: number; readonly shareBytes: number }[] = [];
+  for (const { bytes, shareBytes, evicts } of holdings) {
+    if (!evicts) room -= bytes;
+    else if (shareBytes > 0) {
+      const isFull = bytes >= shareBytes * before * fullFrom;
+      wishes.push({
+        bytes: isFull ? shareBytes : Math.min(bytes / fullFrom, shareBytes),
+        shareBytes,
+      });
+      shares += shareBytes;
+    }
+  }
+  wishes.sort((a, b) => a.bytes / a.shareBytes - b.bytes / b.shareBytes);
+  for (const { bytes, shareBytes } of wishes) {
+    if (bytes * shares > room * shareBytes) return Math.max(leastAllowance, room / shares);
+    room -= bytes;
+    shares -= shareBytes;
+  }
+  return 1;
+}
+
+/** The factor by which the allowance grows or shrinks from one call to the next. */
+const allowanceStep = 1.02;
+
+type Contents = {
+  readonly bytes: number;
+  readonly bytesMax: number;
+  readonly holdings: () => readonly Holding[];
+  /** Whether a copy did not fit and will be tried again. */
+  readonly isRoomAwaited: boolean;
+};
+
+export function nextAllowance(allowance: number, contents: Contents): number {
+  const { bytes, bytesMax, holdings, isRoomAwaited } = contents;
+  if (allowance === 1 && !isRoomAwaited && bytes <= bytesMax) return 1;
+  const fair = allowanceFor(holdings(), bytesMax, allowance);
+  // Grow slowly, since freed memory is about to be used again. A copy that did not fit is not
+  // counted yet, so shrink until it fits.
+  // Shards that have more than their shares may fill the memory although all shares fit.
+  return isRoomAwaited || bytes > bytesMax
+    ? Math.max(leastAllowance, Math.min(fair, allowance / allowanceStep))
+    : Math.min(fair, allowance * allowanceStep);
+}
+
+/** The parts of their shares, above 0 and at most 1, that processes have memory for. */
+export class Allowances {
+  /** The value of this process. */
+  own = 1;
+  /** The values of peers that are short of memory. */
+  readonly #peers = new Map<NodeId, number>();
+
+  /** Whether any process is short of memory. */
+  get areShort(): boolean {
+    return this.own < 1 || this.#peers.size > 0;
+  }
+
+  learn(peer: NodeId, part: number): void {
+    if (part < 1) this.#peers.set(peer, part);
+    else this.#peers.delete(peer);
+  }
+
+  /** The part that a shard with these copies may fill. One of them is here. */
+  of(copies: readonly Member[]): number {
+    let least = this.own;
+    // ⚑ least-memory-counts
+    for (const { node } of copies) least = Math.min(least, this.#peers.get(node) ?? 1);
+    return least;
+  }
+}

@@ -1,0 +1,59 @@
+// Checks that a single-slot namespace fits one node. The sum over all nodes says nothing about that.
+
+import { grantsSince } from "../../model/memory/room.js";
+import type { NamespaceConfig } from "../../model/namespace-config.js";
+import { homeSlotOf } from "../../model/one-slot.js";
+import { copiesOf } from "../../model/shard-map.js";
+import { slotCount } from "../../model/slot.js";
+import type { ControlState } from "../state/control-state.js";
+import { withReserve } from "./budget.js";
+import type { Refusal } from "./outcome.js";
+
+type Basis = Pick<ControlState, "nodes" | "namespaces" | "shards" | "clusterVersion">;
+
+/**
+ * Explains why a fixed size does not fit beside the other reservations of some node with replicas,
+ * to any of which the slot may move. A change that needs no more than before always fits.
+ */
+export function oneSlotRefusal(
+  basis: Basis,
+  name: string,
+  config: NamespaceConfig,
+  before: NamespaceConfig | undefined,
+): Refusal | undefined {
+  if (basis.clusterVersion < grantsSince || bytesInOneSlot(config) <= bytesInOneSlot(before)) {
+    return undefined;
+  }
+  const others = [...basis.namespaces.values()].filter(
+    (one) => one.name !== name && one.config.maxBytesPct === 0,
+  );
+  const spread = others.reduce(
+    (sum, one) => sum + (one.config.oneSlot ? 0 : one.config.maxBytes),
+    0,
+  );
+  const homes = others
+    .filter((one) => one.config.oneSlot)
+    .map((one) => ({ slot: homeSlotOf(one.id), bytes: one.config.maxBytes }));
+  const reserved = new Map<string, number>();
+  for (const shard of basis.shards) {
+    const { lo, hi } = shard.slots;
+    let bytes = Math.floor((spread * (hi - lo + 1)) / slotCount);
+    for (const home of homes) if (lo <= home.slot && home.slot <= hi) bytes += home.bytes;
+    for (const { node } of copiesOf(shard)) reserved.set(node, (reserved.get(node) ?? 0) + bytes);
+  }
+  for (const { id, state, memoryBytes } of basis.nodes.values()) {
+    const bytes = reserved.get(id);
+    if (state !== "ACTIVE" || bytes === undefined) continue;
+    const needed = withReserve(bytes + config.maxBytes, 1);
+    if (needed <= memoryBytes) continue;
+    const message =
+      `one_slot: all of ${name} must fit on one node; with it, the namespaces on ${id} ` +
+      `need ${needed} bytes and have ${memoryBytes}; lower max_bytes, or use max_bytes=auto`;
+    return { code: "BUDGET_EXCEEDED", message };
+  }
+  return undefined;
+}
+
+function bytesInOneSlot(config: NamespaceConfig | undefined): number {
+  return config?.oneSlot && config.maxBytesPct === 0 ? config.maxBytes : 0;
+}

@@ -1,0 +1,185 @@
+// The primaries' side of memory grants (PROTOCOL §C2): one account for each node that holds a replica
+// of a shard led here. Reports their use to those nodes, and applies the grants that come back.
+
+import { type Instant, longAgo } from "../../base/time.js";
+import type { NodeId, ShardId } from "../../model/ids.js";
+import { RoomAccount } from "../../model/memory/room.js";
+import { copiesOf, type Member, type Shard, sameMember } from "../../model/shard-map.js";
+import type { ShardStore } from "../../model/shard-store.js";
+import { type Grant, type Report, repeatMs, silentMs } from "./messages.js";
+
+/** Milliseconds between reports to a full node while nothing is written, since items cool down. */
+const refreshMs = 5000;
+/** A change by this part of a node's memory, or a quarter of the room, is reported at once. */
+const reportedPart = 1 / 256;
+
+export type LocalReplica = {
+  readonly record: Shard | undefined;
+  readonly store: Pick<ShardStore, "shard" | "usage" | "chargeTo">;
+};
+
+class Link {
+  readonly member: Member;
+  readonly account = new RoomAccount();
+  stores: LocalReplica["store"][] = [];
+  /** Grants for earlier reports refer to the counters of an earlier account. */
+  readonly firstReport: number;
+  /** The first report that lists the present shards. */
+  listedFrom = 0;
+  grant: Grant | undefined = undefined;
+  /** The last report that wanted an answer, and the first of them that has none. */
+  asked = 0;
+  unansweredSince: Instant | undefined = undefined;
+  sent = { at: longAgo, grown: 0, evicted: 0, wanted: 0, room: 0, debt: 0 };
+  due: "report" | "confirmation" | undefined = "report";
+
+  constructor(member: Member, firstReport: number) {
+    this.member = member;
+    this.firstReport = firstReport;
+  }
+}
+
+export class RoomAccounts {
+  readonly #self: Member;
+  readonly #send: (to: NodeId, report: Report) => void;
+  #links = new Map<NodeId, Link>();
+  #reports = 0;
+
+  constructor(self: Member, send: (to: NodeId, report: Report) => void) {
+    this.#self = self;
+    this.#send = send;
+  }
+
+  /** Whether a full node waits for evictions. */
+  get hasDebt(): boolean {
+    for (const { account } of this.#links.values()) if (account.debt > 0) return true;
+    return false;
+  }
+
+  /** Whether a node has no room yet for its replica of a shard. */
+  isPaused(node: NodeId, shard: ShardId): boolean {
+    const link = this.#links.get(node);
+    if (link === undefined) return false;
+    const { report = 0, paused = [] } = link.grant ?? {};
+    return paused.includes(shard) || (report < link.listedFrom && !link.account.isSilent);
+  }
+
+  /** Follows a change of the replicas here, or of their records. */
+  configure(replicas: Iterable<LocalReplica>): void {
+    const links = new Map<NodeId, Link>();
+    const before = new Map([...this.#links.values()].map((link) => [link, shardsOf(link)]));
+    for (const link of this.#links.values()) link.stores = [];
+    for (const { record, store } of replicas) {
+      const leads = record !== undefined && sameMember(record.primary, this.#self);
+      // This node comes last, since evictions for the others free room here too.
+      const accounts = (leads ? copiesOf(record).toReversed() : []).map((member) => {
+        const known = links.get(member.node) ?? this.#links.get(member.node);
+        const isSame = known !== undefined && sameMember(known.member, member);
+        const link = isSame ? known : new Link(member, this.#reports + 1);
+        links.set(member.node, link);
+        link.stores.push(store);
+        return link.account;
+      });
+      store.chargeTo(accounts);
+    }
+    this.#links = links;
+    for (const link of links.values()) {
+      if (before.get(link) === shardsOf(link)) continue;
+      link.due = "report";
+      link.listedFrom = this.#reports + 1;
+    }
+  }
+
+  /** Makes all accounts report, since what can be evicted may have changed. */
+  reportAll(): void {
+    for (const link of this.#links.values()) link.due = "report";
+  }
+
+  /** No write waits any more, or all are about to be tried again. */
+  forgetWishes(): void {
+    for (const { account } of this.#links.values()) account.wanted = 0;
+  }
+
+  /** Returns whether a waiting write may fit now, or there is something else to do. */
+  receive(from: NodeId, grant: Grant): boolean {
+    const link = this.#links.get(from);
+    if (link?.member.incarnation !== grant.from || grant.report < link.firstReport) return false;
+    if (grant.number <= (link.grant?.number ?? 0)) return false;
+    const { account } = link;
+    const [before, wasPaused] = [account.terms, (link.grant?.paused.length ?? 0) > 0];
+    link.grant = grant;
+    account.terms = grant.terms;
+    account.isSilent = false;
+    account.isStuck = false;
+    link.sent.room = account.room;
+    link.sent.debt = account.debt;
+    if (grant.report >= link.asked) link.unansweredSince = undefined;
+    if (grant.wantsAnswer) link.due ??= "confirmation";
+    const { limit, isFull, evictsFixed, defersToPeer } = grant.terms;
+    const isOther =
+      isFull !== before.isFull ||
+      evictsFixed !== before.evictsFixed ||
+      defersToPeer !== before.defersToPeer;
+    return limit > before.limit || isOther || account.debt > 0 || wasPaused;
+  }
+
+  tick(now: Instant): void {
+    for (const link of this.#links.values()) {
+      const { account, sent, unansweredSince } = link;
+      account.isStuck = false;
+      account.isSilent = unansweredSince !== undefined && now - unansweredSince >= silentMs;
+      const { isFull, capacity } = account.terms;
+      const isTight = isFull || Math.min(account.room, account.pinnedRoom) < capacity / 16;
+      const hasChanged = account.grown !== sent.grown || account.evicted !== sent.evicted;
+      const isDue = unansweredSince !== undefined || account.wanted > 0 || (isTight && hasChanged);
+      if (now - sent.at >= (isDue ? repeatMs : isTight ? refreshMs : Number.POSITIVE_INFINITY)) {
+        link.due = "report";
+      }
+    }
+  }
+
+  /** Sends the reports that are due. Call it at the end of a turn. */
+  settle(now: Instant): void {
+    for (const link of this.#links.values()) {
+      const hasNews = link.unansweredSince === undefined && isWorthReporting(link);
+      if (hasNews || link.due !== undefined)
+        this.#report(link, hasNews || link.due === "report", now);
+    }
+  }
+
+  #report(link: Link, wantsAnswer: boolean, now: Instant): void {
+    const { account, member, sent } = link;
+    const { grown, pinned, wanted, evicted, room, debt } = account;
+    const number = ++this.#reports;
+    link.due = undefined;
+    link.sent = { at: now, grown, evicted, wanted, room, debt };
+    if (wantsAnswer) {
+      link.asked = number;
+      link.unansweredSince ??= now;
+    }
+    this.#send(member.node, {
+      kind: "report",
+      from: this.#self.incarnation,
+      to: member.incarnation,
+      number,
+      grant: link.grant?.number ?? 0,
+      wantsAnswer,
+      grown,
+      pinned,
+      wanted,
+      isEvicting: evicted > sent.evicted,
+      shards: link.stores.map((store) => ({ shard: store.shard, usage: store.usage() })),
+    });
+  }
+}
+
+function shardsOf({ stores }: Link): string {
+  return stores.map(({ shard }) => shard).join();
+}
+
+function isWorthReporting({ account, sent }: Link): boolean {
+  const least = account.terms.capacity * reportedPart;
+  if (account.wanted > sent.wanted || (sent.debt > 0 && account.room >= 0)) return true;
+  if (account.evicted - sent.evicted > least) return true;
+  return Math.abs(account.grown - sent.grown) > Math.max(least, Math.min(8 * least, sent.room / 4));
+}

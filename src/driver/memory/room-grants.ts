@@ -1,0 +1,158 @@
+// A node's side of memory grants (PROTOCOL §C2). It keeps the primaries' last reports and what it has
+// promised them, and answers with the result of cache/budget/room-plan.ts.
+
+import { type Instant, longAgo } from "../../base/time.js";
+import { type PlannedReplica, planRoom, type RoomPlan } from "../../cache/budget/room-plan.js";
+import type { NodeId, ShardId } from "../../model/ids.js";
+import type { RoomTerms, ShardUsage } from "../../model/memory/room.js";
+import type { Member } from "../../model/shard-map.js";
+import { type Grant, type Report, repeatMs, silentMs } from "./messages.js";
+
+/** Milliseconds for which a primary counts as evicting. */
+const evictingMs = 1000;
+/** A limit that moves by less than this part of the memory, or a quarter of its room, is not news. */
+const toldPart = 1 / 1024;
+
+/** What is here, as far as this node knows by itself. */
+export type NodeContents = {
+  readonly capacity: number;
+  readonly bytesHere: number;
+  readonly replicas: readonly Omit<PlannedReplica, "bytesHere">[];
+};
+
+type Claim = {
+  report: Report;
+  usage: ReadonlyMap<ShardId, ShardUsage>;
+  isAnswerOwed: boolean;
+  evictedAt: Instant;
+  sent: Grant | undefined;
+  sentAt: Instant;
+  /** When the first grant was sent that wants an answer and has none. */
+  askedAt: Instant | undefined;
+  /** The highest limit that the primary may obey. */
+  promised: number;
+};
+
+export class RoomGrants {
+  readonly #self: Member;
+  readonly #send: (to: NodeId, grant: Grant) => void;
+  readonly #claims = new Map<NodeId, Claim>();
+  #grants = 0;
+  /** Whether a report has come since the last plan. */
+  isStale = false;
+
+  constructor(self: Member, send: (to: NodeId, grant: Grant) => void) {
+    this.#self = self;
+    this.#send = send;
+  }
+
+  receive(from: NodeId, report: Report, now: Instant): void {
+    const known = this.#claims.get(from);
+    const order = known && (report.from - known.report.from || report.number - known.report.number);
+    if (order !== undefined && order <= 0) return;
+    // Without a grant, its counters may be those of a new account.
+    const before = report.grant === 0 ? undefined : known;
+    const sent = before?.sent;
+    const isConfirmed = sent === undefined || report.grant === sent.number;
+    this.#claims.set(from, {
+      report,
+      usage: new Map(report.shards.map(({ shard, usage }) => [shard, usage])),
+      isAnswerOwed: report.wantsAnswer || known?.isAnswerOwed === true,
+      evictedAt: report.isEvicting ? now : (before?.evictedAt ?? longAgo),
+      sent,
+      sentAt: before?.sentAt ?? longAgo,
+      askedAt: isConfirmed ? undefined : before?.askedAt,
+      // ⚑ lower-limit-is-confirmed
+      promised: isConfirmed ? (sent?.terms.limit ?? report.grown) : (before?.promised ?? 0),
+    });
+    this.isStale = true;
+  }
+
+  /** Plans anew, and sends the grants that are owed or have changed. */
+  settle(contents: NodeContents, now: Instant): RoomPlan {
+    this.isStale = false;
+    const { capacity, bytesHere } = contents;
+    const primaries = new Set(contents.replicas.map(({ primary }) => primary));
+    // A primary that is ahead of this node's shard map is answered once the map has caught up.
+    const claims = [...this.#claims].filter(([node]) => primaries.has(node));
+    const replicas = contents.replicas.map((replica) => {
+      const claim = replica.primary && this.#claims.get(replica.primary);
+      const usage = (claim ? claim.usage.get(replica.shard) : undefined) ?? replica.usage;
+      return { ...replica, usage, bytesHere: replica.usage.bytes };
+    });
+    const claimants = claims.map(([node, { report, promised, evictedAt, askedAt = now }]) => ({
+      node,
+      wanted: report.wanted,
+      isEvicting: now - evictedAt < evictingMs,
+      held: Math.max(0, promised - report.grown),
+      isSilent: now - askedAt >= silentMs,
+    }));
+    const plan = planRoom({ capacity, bytesHere, replicas, claimants });
+    const { largestWrite, isFull, evictsFixed } = plan;
+    const isAwaited = plan.paused.length > 0 || claimants.some(({ wanted }) => wanted > 0);
+    for (const [at, [node, claim]] of claims.entries()) {
+      const { room = 0, hasColderPeer = false, defersToPeer = false } = plan.shares[at] ?? {};
+      const limit = claim.report.grown + room;
+      const pinnedLimit = claim.report.pinned + plan.pinnedRoom;
+      const terms = {
+        capacity,
+        limit,
+        pinnedLimit,
+        largestWrite,
+        isFull,
+        evictsFixed,
+        hasColderPeer,
+        defersToPeer,
+      };
+      const paused = plan.paused.filter((shard) => claim.usage.has(shard));
+      if (isDue(claim, terms, paused, isAwaited, now))
+        this.#grant(node, claim, { terms, paused }, now);
+    }
+    return plan;
+  }
+
+  #grant(node: NodeId, claim: Claim, granted: Pick<Grant, "terms" | "paused">, now: Instant): void {
+    const { report } = claim;
+    const { limit } = granted.terms;
+    claim.promised = Math.max(claim.promised, limit);
+    claim.sent = {
+      kind: "grant",
+      from: this.#self.incarnation,
+      to: report.from,
+      number: ++this.#grants,
+      report: report.number,
+      // A lost answer makes the primary ask again, but nothing else would repeat a lost push.
+      wantsAnswer: !claim.isAnswerOwed || limit < claim.promised,
+      ...granted,
+    };
+    claim.sentAt = now;
+    if (claim.sent.wantsAnswer) claim.askedAt ??= now;
+    claim.isAnswerOwed = false;
+    this.#send(node, claim.sent);
+  }
+}
+
+function isDue(
+  claim: Claim,
+  terms: RoomTerms,
+  paused: readonly ShardId[],
+  isAwaited: boolean,
+  now: Instant,
+): boolean {
+  const { sent, report } = claim;
+  if (claim.isAnswerOwed || sent === undefined) return true;
+  if (paused.join() !== sent.paused.join()) return true;
+  // One push at a time, so that confirmations can catch up.
+  if (sent.wantsAnswer && report.grant !== sent.number) return now - claim.sentAt >= repeatMs;
+  const told = sent.terms;
+  if (told.isFull !== terms.isFull || told.evictsFixed !== terms.evictsFixed) return true;
+  if (terms.isFull && told.defersToPeer !== terms.defersToPeer) return true;
+  const [room, roomTold] = [terms.limit - report.grown, told.limit - report.grown];
+  if (report.wanted > 0 && room >= report.wanted && roomTold < report.wanted) return true;
+  // Another primary may wait for these bytes, however few they are.
+  if (terms.isFull && room < roomTold && isAwaited) return true;
+  const least = terms.capacity * toldPart;
+  const pinnedRoom = Math.abs(terms.pinnedLimit - report.pinned);
+  if (Math.abs(terms.pinnedLimit - told.pinnedLimit) > Math.max(least, pinnedRoom / 4)) return true;
+  return Math.abs(room - roomTold) > Math.max(least, Math.abs(room) / 4);
+}

@@ -1,0 +1,99 @@
+// The terms of node memory management (PROTOCOL §C2). Each node grants room to the primaries of its
+// replicas, and a write must fit the room on every node that holds its shard.
+
+import { counter, flag, signed, struct, type ValueOf } from "../../base/shape.js";
+
+/** The cluster version that introduced grants, and the pool of `max_bytes=auto`. */
+export const grantsSince = 4;
+
+/** The part that the pool may use of what the other namespaces leave. The rest absorbs delays. */
+export const poolPart = 0.9;
+
+/** Bytes that can be evicted, and those of them that were read recently. */
+const evictable = struct({ bytes: counter(), hot: counter() });
+export type Evictable = ValueOf<typeof evictable>;
+
+/** What one shard holds, in charged bytes. */
+export const shardUsage = struct({
+  bytes: counter(),
+  /** In namespaces with `max_bytes_pct`, which share the pool, and in the others. */
+  pool: evictable,
+  fixed: evictable,
+  /** What is in the pool but cannot be evicted. */
+  poolPinned: counter(),
+});
+export type ShardUsage = ValueOf<typeof shardUsage>;
+
+/** The bytes of a shard that cannot be evicted. */
+export function pinnedOf({ bytes, pool, fixed }: ShardUsage): number {
+  return bytes - pool.bytes - fixed.bytes;
+}
+
+/** Who is evicted first: the highest score. A hot byte weighs 1/32 of a cold one. */
+export function evictionScore({ bytes, hot }: Evictable): number {
+  return bytes - (Math.min(hot, bytes) * 31) / 32;
+}
+
+/** What a node allows one primary. Limits refer to the counters of its {@link RoomAccount}. */
+export const roomTerms = struct({
+  /** The node's memory for items. */
+  capacity: counter(),
+  limit: signed,
+  pinnedLimit: signed,
+  /** The largest write for which evictions could make room. */
+  largestWrite: counter(),
+  /** Whether a write without room evicts. Otherwise it waits for the next grant. */
+  isFull: flag,
+  /** Whether the pool is used up, so that namespaces with a fixed size are evicted. */
+  evictsFixed: flag,
+  /** Whether another primary has colder data on the node. */
+  hasColderPeer: flag,
+  /** Whether it has so much more that writes wait for its evictions, and evict nothing here. */
+  defersToPeer: flag,
+});
+export type RoomTerms = ValueOf<typeof roomTerms>;
+
+const noTerms: RoomTerms = {
+  capacity: Number.POSITIVE_INFINITY,
+  limit: Number.POSITIVE_INFINITY,
+  pinnedLimit: Number.POSITIVE_INFINITY,
+  largestWrite: Number.POSITIVE_INFINITY,
+  isFull: false,
+  evictsFixed: false,
+  hasColderPeer: false,
+  defersToPeer: false,
+};
+
+/** A primary's room on one node, for all of its shards that have a replica there. */
+export class RoomAccount {
+  /** The net growth of those shards since the account was opened. Handovers do not change it. */
+  grown = 0;
+  /** The same for what is in the pool but cannot be evicted. */
+  pinned = 0;
+  /** Bytes that writes have evicted for lack of this room. */
+  evicted = 0;
+  /** The room that the largest waiting write needs. */
+  wanted = 0;
+  /** Bytes to evict although they were granted: free memory is too fragmented, or still in use. */
+  shortBy = 0;
+  /** Unlimited until the first grant. */
+  terms = noTerms;
+  /** Whether the node does not answer, so that no write may wait for it. */
+  isSilent = false;
+  /** Whether nothing was found to pay a debt with. */
+  isStuck = false;
+
+  /** Negative = the shards have more than they may. */
+  get room(): number {
+    return this.terms.limit - this.grown;
+  }
+
+  get pinnedRoom(): number {
+    return this.terms.pinnedLimit - this.pinned;
+  }
+
+  /** The bytes that must be evicted even if nobody writes. */
+  get debt(): number {
+    return this.isStuck ? 0 : Math.max(this.shortBy, this.terms.isFull ? -this.room : 0);
+  }
+}
