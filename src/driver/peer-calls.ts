@@ -69,6 +69,7 @@ const methods = [
   "links",
   "data-batch",
   "message-part",
+  "shard-usage",
 ] as const;
 export type CallMethod = (typeof methods)[number];
 

@@ -103,3 +103,40 @@ describe("the first namespace of a cluster from before", () => {
     expect(configOf(machine)).toMatchObject({ maxBytes: 64 * mib, maxBytesPct: 0 });
   });
 });
+
+describe("the pool of cluster version 4", () => {
+  it("is all there for each database, also for one from before, and reserves its minimum once", () => {
+    const machine = fresh();
+    machine.must(create("db1", { redisDb: 1, maxBytesPct: 25 }));
+    machine.must(create("third", { maxBytesPct: 30 }));
+    machine.must(raise(4));
+    const sizes = ["default", "db1", "third"].map((name) => configOf(machine, name).maxBytes);
+    expect(sizes).toEqual([fitting(3 * gib), fitting(3 * gib), fitting(0.9 * gib)]);
+    machine.must(create("users", { maxBytes: Math.floor((3 * gib) / (2 * 1.12)) - 16 * mib }));
+    machine.must(create("db2", { redisDb: 2, maxBytesPct: 100 }));
+  });
+
+  it("reserves nothing for a replica that has no node", () => {
+    const machine = fresh();
+    machine.must(raise(4));
+    for (const node of ["n2", "n3"]) {
+      machine.must(machine.failover([], machine.member(node)));
+      machine.must(machine.setState(node, "GONE"));
+    }
+    expect(configOf(machine).maxBytes).toBe(fitting(2 * gib));
+  });
+
+  it("rejects a single-slot namespace that fits the cluster but no node", () => {
+    const machine = fresh();
+    machine.must(raise(4));
+    const refusal = { code: "BUDGET_EXCEEDED", message: expect.stringMatching(/fit on one node/) };
+    expect(machine.apply(create("jobs", { oneSlot: true, maxBytes: gib }))).toMatchObject(refusal);
+    machine.must(create("jobs", { oneSlot: true, maxBytes: 600 * mib }));
+    expect(machine.apply(create("more", { oneSlot: true, maxBytes: 600 * mib }))).toMatchObject(
+      refusal,
+    );
+    expect(
+      machine.apply(set(machine, { oneSlot: true, maxBytesPct: 0, maxBytes: 500 * mib })),
+    ).toMatchObject(refusal);
+  });
+});

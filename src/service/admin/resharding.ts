@@ -14,6 +14,7 @@ import { needsVersion } from "../../model/cluster-version.js";
 import { isNodeId, type NodeId, type ShardId, type Slot, slot } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import { copiesOf, type Member, type Shard } from "../../model/shard-map.js";
+import { DrainCheck } from "../memory/drain-check.js";
 import {
   type AdminService,
   type Changed,
@@ -55,10 +56,12 @@ const nothing = new Uint8Array(0);
 export class Resharding {
   readonly #node: NodeDriver;
   readonly #admin: AdminService;
+  readonly #drains: DrainCheck;
 
   constructor(options: { readonly node: NodeDriver; readonly admin: AdminService }) {
     this.#node = options.node;
     this.#admin = options.admin;
+    this.#drains = new DrainCheck(options.node);
     this.#node.calls.serve("transfers", ({ payload, reply }) => {
       const only = payload.length === 0 ? undefined : new Set(transferQuestion.decode(payload));
       reply(transferAnswer.encode(shardReports(this.#node, only)));
@@ -123,10 +126,13 @@ export class Resharding {
     options: ChangeTerms,
     respond: Respond,
   ): void {
-    this.#make(options, respond, (state) => {
-      const node: Member = memberOf(nodeOf(state, request.node));
-      return { kind: "begin-drain", node, reason: request.reason };
-    });
+    const begin = (refusal: CacheError | undefined): void =>
+      this.#make(options, respond, (state) => {
+        const node: Member = memberOf(nodeOf(state, request.node));
+        if (refusal !== undefined) throw refusal;
+        return { kind: "begin-drain", node, reason: request.reason };
+      });
+    this.#drains.ask(this.#node.state, request.node as NodeId, begin);
   }
 
   /** Balances the load. With `onto`, only this node is given shards. */

@@ -1,0 +1,99 @@
+// Checks before a drain that the remaining nodes can hold what cannot be evicted. Only the primaries
+// know how much that is, so the control plane cannot decide it.
+
+import { list, message } from "../../base/shape.js";
+import { after } from "../../base/time.js";
+import { budgetSites, withReserve } from "../../control/commands/budget.js";
+import type { ControlState } from "../../control/state/control-state.js";
+import { holdsItems } from "../../control/state/registry.js";
+import { isAt } from "../../control/state/sites.js";
+import type { NodeDriver } from "../../driver/node.js";
+import { CacheError } from "../../model/cache-error.js";
+import type { NodeId } from "../../model/ids.js";
+import {
+  grantsSince,
+  pinnedOf,
+  poolPart,
+  type ShardUsage,
+  shardUsage,
+} from "../../model/memory/room.js";
+import { isVolatile } from "../../model/namespace-config.js";
+import { askNodes } from "../admin/ask-nodes.js";
+
+/** Milliseconds that other nodes have to answer. */
+const answerMs = 1000;
+const usages = message(list(shardUsage));
+
+export class DrainCheck {
+  readonly #node: NodeDriver;
+
+  constructor(node: NodeDriver) {
+    this.#node = node;
+    node.calls.serve("shard-usage", ({ reply }) => reply(usages.encode(this.#own())));
+  }
+
+  /** Answers within about a second; undefined = the drain fits, as far as the nodes have said. */
+  ask(
+    state: ControlState,
+    leaving: NodeId,
+    respond: (refusal: CacheError | undefined) => void,
+  ): void {
+    const mayPin = [...state.namespaces.values()].some(
+      ({ config }) => config.eviction === "none" || isVolatile(config.eviction),
+    );
+    if (!mayPin || state.clusterVersion < grantsSince || state.nodes.get(leaving)?.drained) {
+      respond(undefined);
+      return;
+    }
+    const { self, calls, options } = this.#node;
+    const all = this.#own();
+    const others = new Set(state.shards.flatMap(({ primary }) => primary?.node ?? []));
+    others.delete(self);
+    const deadline = after(options.ports.clock.now(), answerMs);
+    const question = { payload: new Uint8Array(0), deadline, decode: usages.decode };
+    askNodes(
+      calls,
+      [...others],
+      { method: "shard-usage", ...question },
+      {
+        take: (_from, answer) => all.push(...answer),
+        done: () => respond(refusalOf(state, leaving, all)),
+      },
+    );
+  }
+
+  #own(): ShardUsage[] {
+    const led = [...this.#node.copies()].filter(({ replica }) => replica.role() === "primary");
+    return led.map(({ store }) => store.usage());
+  }
+}
+
+function refusalOf(
+  state: ControlState,
+  leaving: NodeId,
+  shards: readonly ShardUsage[],
+): CacheError | undefined {
+  const sizes = shards.map((one) => pinnedOf(one) + one.poolPinned * (1 / poolPart - 1));
+  const total = sizes.reduce((sum, bytes) => sum + bytes, 0);
+  for (const site of budgetSites(state)) {
+    if (!isAt(site, state.nodes.get(leaving))) continue;
+    const memory = [...state.nodes.values()]
+      .filter((node) => node.id !== leaving && node.state === "ACTIVE")
+      .filter((node) => holdsItems(node) && isAt(site, node))
+      .map(({ memoryBytes }) => memoryBytes);
+    // Too few nodes are the control plane's to reject.
+    if (memory.length < site.copies) continue;
+    // No node holds a shard twice, so memory beyond one whole copy is of no use.
+    const usable = memory.reduce((sum, bytes) => sum + Math.min(bytes, withReserve(total, 1)), 0);
+    const largest = withReserve(Math.max(0, ...sizes), 1);
+    const hosts = memory.filter((bytes) => bytes >= largest).length;
+    if (usable >= withReserve(total, site.copies) && hosts >= site.copies) continue;
+    const need = `${site.copies} replicas of ${Math.round(total / 2 ** 20)}mb that cannot be evicted`;
+    const advice = "add a node first, or delete data";
+    return new CacheError(
+      "BUDGET_EXCEEDED",
+      `without ${leaving} the active nodes cannot hold ${need}; ${advice}`,
+    );
+  }
+  return undefined;
+}

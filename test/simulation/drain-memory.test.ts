@@ -1,0 +1,42 @@
+// A drain is rejected if the other nodes could not hold what cannot be evicted.
+import { expect, it, vi } from "vitest";
+import { directedKnobs } from "../../jepsen-like/scenarios/directed/directed.js";
+import { Stage } from "../../jepsen-like/scenarios/directed/stage.js";
+import { instant } from "../../src/base/time.js";
+import type { Changed } from "../../src/service/admin/admin-service.js";
+
+const mib = 1024 ** 2;
+const nothing = { bytes: 0, hot: 0 };
+
+/** Three nodes of 1 GiB with two copies. Each of the three shards claims to hold so much. */
+function drain(pinnedMib: number, evictableMib: number): Changed | undefined {
+  const knobs = directedKnobs(1);
+  const stage = new Stage({
+    seed: 1,
+    knobs: { ...knobs, settings: { ...knobs.settings, copies: 2 } },
+  });
+  stage.boot();
+  const [poolPinned, bytes] = [pinnedMib * mib, evictableMib * mib];
+  const usage = { bytes: poolPinned + bytes, pool: { bytes, hot: 0 }, fixed: nothing, poolPinned };
+  for (const node of stage.cluster.nodes.values()) {
+    for (const { store } of stage.running(node).driver.copies()) {
+      vi.spyOn(store, "usage").mockReturnValue(usage);
+    }
+  }
+  let changed: Changed | undefined;
+  const { process, clock, resharding } = stage.running(stage.leader());
+  process.run("client", () => {
+    const options = { requestId: "", basisIndex: 0, deadline: instant(clock.now() + 5000) };
+    resharding.drainNode({ node: "n3", reason: "test" }, options, (answer) => {
+      changed = answer;
+    });
+  });
+  stage.until("an answer", () => changed !== undefined);
+  return changed;
+}
+
+it("counts only what cannot be evicted", () => {
+  expect(drain(250, 150)).toMatchObject({ ok: true });
+  const error = { code: "BUDGET_EXCEEDED", message: expect.stringMatching(/without n3.*1000mb/) };
+  expect(drain(300, 0)).toMatchObject({ ok: false, error });
+});
