@@ -132,6 +132,8 @@ export type StepItems = PlainItems & {
   discard(): void;
   /** Lets the step use `limits.longStepChangesMax` keys, although that holds its node longer. */
   allowManyKeys(): void;
+  /** Lets the step exceed a full namespace's limit by a margin, since it helps to empty it. */
+  allowOverLimit(): void;
   /** Holds the answer back until all in-sync copies have everything that came before the step. */
   awaitCopies(): void;
   /** Whether it runs again after a wait. */

@@ -82,6 +82,10 @@ export class PrefixedItems implements StepItems {
     this.#items.discard();
   }
 
+  allowOverLimit(): void {
+    this.#items.allowOverLimit();
+  }
+
   allowManyKeys(): void {
     this.#items.allowManyKeys();
   }

@@ -1,14 +1,18 @@
 // Maps Redis database numbers to namespaces. Clients expect sixteen databases to exist, so a
 // database without a namespace gets one on its first write.
 
+import { isDeepStrictEqual } from "node:util";
 import { after } from "../../base/time.js";
 import type { NodeDriver } from "../../driver/node.js";
-import type { CacheError } from "../../model/cache-error.js";
+import { CacheError } from "../../model/cache-error.js";
+import { needsVersion } from "../../model/cluster-version.js";
 import { limits } from "../../model/limits.js";
+import { grantsSince } from "../../model/memory/room.js";
 import {
   defaultNamespaceName,
   type NamespaceConfig,
   newNamespaceConfigAt,
+  tooNewIn,
 } from "../../model/namespace-config.js";
 import type { Clock } from "../../ports/clock.js";
 import { announcesCommands } from "../../redis/key-events.js";
@@ -26,7 +30,7 @@ export type Database = { readonly database: number; readonly namespace: string }
 
 /** The last database that needs no namespace before its first item. */
 const lastFree = 15;
-/** How much of the memory that `default` fills such a database may have beside it, in percent. */
+/** The part of the memory that such a database gets before there is a pool, in percent. */
 const partPct = 25;
 /** The first cluster version with namespaces that share the memory. */
 const versionNeeded = 3;
@@ -102,13 +106,18 @@ export class Databases {
     return namespace === defaultNamespaceName ? 0 : this.configOf(namespace).redisDb || undefined;
   }
 
-  /** Changes `keyspace_events` of a namespace. Resolves with the reason if that fails. */
-  setKeyspaceEvents(name: string, keyspaceEvents: string): Promise<CacheError | undefined> {
-    const record = this.#options.node.state.namespaces.get(name);
-    if (record === undefined || record.config.keyspaceEvents === keyspaceEvents) {
-      return Promise.resolve(undefined);
+  /** Changes settings of a namespace. Resolves with the reason if that fails. */
+  configure(name: string, changes: Partial<NamespaceConfig>): Promise<CacheError | undefined> {
+    const { namespaces, clusterVersion: present } = this.#options.node.state;
+    const record = namespaces.get(name);
+    if (record === undefined) {
+      return Promise.resolve(new CacheError("UNKNOWN_NAMESPACE", `no namespace "${name}"`));
     }
-    const config = { ...record.config, keyspaceEvents };
+    const config = { ...record.config, ...changes };
+    if (isDeepStrictEqual(config, record.config)) return Promise.resolve(undefined);
+    const tooNew = tooNewIn(config, present);
+    if (tooNew)
+      return Promise.resolve(needsVersion(tooNew.what, { needed: tooNew.needed, present }));
     const command = { kind: "set-namespace", name, config, expectVersion: record.version } as const;
     return new Promise((resolve) => {
       this.#options.admin.change(command, this.#terms(), (changed) => {
@@ -151,10 +160,11 @@ export class Databases {
     const { namespaces, clusterVersion } = this.#options.node.state;
     const first = namespaces.get(defaultNamespaceName)?.config;
     const defaults = newNamespaceConfigAt(clusterVersion);
-    // In Redis this setting is the server's.
-    const { keyspaceEvents } = first ?? defaults;
+    // In Redis these settings are the server's.
+    const { keyspaceEvents, eviction } = first ?? defaults;
     const redisDb = numberInName(name) ?? 0;
-    return { ...defaults, maxBytesPct: partPct, redisDb, keyspaceEvents };
+    const maxBytesPct = clusterVersion >= grantsSince ? 100 : partPct;
+    return { ...defaults, maxBytesPct, redisDb, keyspaceEvents, eviction };
   }
 
   #terms(): Parameters<AdminService["change"]>[1] {

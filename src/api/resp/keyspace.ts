@@ -71,11 +71,6 @@ export class Keyspace {
     return record === undefined ? "linearizable" : readModeOf(record);
   }
 
-  /** Whether the namespace makes room by evicting items. */
-  evicts(namespace: string): boolean {
-    return this.#options.node.state.namespaces.get(namespace)?.config.eviction !== "none";
-  }
-
   /** Whether the namespace lets copies answer reads. */
   isReadNearby(namespace: string): boolean {
     return this.readModeOf(namespace) !== "linearizable";

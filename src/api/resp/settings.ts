@@ -8,9 +8,9 @@ import { bytesOf, CommandError } from "../../redis/types/args.js";
 import type { ErrorReply } from "../../resp/reply.js";
 import { errorOf } from "./data.js";
 import type { Databases } from "./databases.js";
+import { chosenPolicy, redisPolicyOf } from "./eviction-setting.js";
 
-const inNamespaces =
-  "memory limits and eviction policies are per namespace; see cachectl namespace set";
+const inNamespaces = "memory limits are per namespace; see cachectl namespace set";
 const inNodes =
   "persistence and network settings are managed by the node; see docs/operations/monitoring.md";
 
@@ -20,7 +20,6 @@ const fixed: Readonly<Record<string, readonly [value: string, instead: string]>>
   appendonly: ["no", inNodes],
   databases: ["16", "set redis_db on a namespace to make it a database"],
   maxmemory: ["0", inNamespaces],
-  "maxmemory-policy": ["allkeys-lfu", inNamespaces],
   "proto-max-bulk-len": ["8388608", inNodes],
   requirepass: ["", "users authenticate with tokens; see cachectl user"],
   timeout: ["0", inNodes],
@@ -78,9 +77,9 @@ type Client = {
 type LiveSetting = {
   readonly read: (client: Client) => string;
   /** Why a client may not change it while a namespace is selected; absent = operators may. */
-  readonly denial?: (client: Client, namespace: string) => ErrorReply | undefined;
+  readonly denial?: (client: Client, namespace: string, value: string) => ErrorReply | undefined;
   /** Why it cannot have a value; absent = it takes whole numbers. */
-  readonly problem?: (value: string) => string | undefined;
+  readonly problem?: (value: string, client: Client) => string | undefined;
   /** @throws {CommandError} when that fails */
   readonly write: (value: string, client: Client) => void | Promise<void>;
 };
@@ -118,12 +117,32 @@ const keyspaceEventsSetting: LiveSetting = {
     if (databases.isUnused(client.namespace)) await databases.begin(client.namespace);
     for (const [, namespace] of databases.all()) {
       if (!mayChangeEvents(client, namespace)) continue;
-      const failure = await databases.setKeyspaceEvents(
-        namespace,
-        settingOfLetters(value) ?? "none",
-      );
+      const keyspaceEvents = settingOfLetters(value) ?? "none";
+      const failure = await databases.configure(namespace, { keyspaceEvents });
       if (failure !== undefined) throw new CommandError(errorOf(failure).text);
     }
+  },
+};
+
+/** Unlike in Redis, `maxmemory-policy` belongs to the selected database. */
+const evictionSetting: LiveSetting = {
+  read: ({ services, namespace }) => redisPolicyOf(services.databases.configOf(namespace)),
+  denial: (client, namespace, value) =>
+    value.toLowerCase() === redisPolicyOf(client.services.databases.configOf(namespace))
+      ? undefined
+      : client.denial("operate", namespace),
+  problem: (value, { services, namespace }) => {
+    const chosen = chosenPolicy(value, namespace, services.databases.configOf(namespace));
+    return "problem" in chosen ? chosen.problem : undefined;
+  },
+  write: async (value, { services: { databases }, namespace }) => {
+    if (value.toLowerCase() === redisPolicyOf(databases.configOf(namespace))) return;
+    if (databases.isUnused(namespace)) await databases.begin(namespace);
+    // The namespace may have been changed meanwhile.
+    const chosen = chosenPolicy(value, namespace, databases.configOf(namespace));
+    if ("problem" in chosen) throw new CommandError(`ERR ${chosen.problem}`);
+    const failure = await databases.configure(namespace, { eviction: chosen.policy });
+    if (failure !== undefined) throw new CommandError(errorOf(failure).text);
   },
 };
 
@@ -133,6 +152,7 @@ export function liveSettings(
   tracking: Record<"keysMax", number>,
 ): Record<string, LiveSetting> {
   return {
+    "maxmemory-policy": evictionSetting,
     "notify-keyspace-events": keyspaceEventsSetting,
     "slowlog-log-slower-than": numberSetting(stats, "slowUs", -1),
     "slowlog-max-len": numberSetting(stats, "slowLength"),
@@ -171,7 +191,7 @@ export class Settings {
       const own = Object.hasOwn(this.#live, name) ? this.#live[name]?.denial : undefined;
       // Applications set what is true already, which changes nothing for others.
       if (own === undefined && this.#valueOf(name, client) === value) continue;
-      const denial = own === undefined ? client.denial("operate") : own(client, namespace);
+      const denial = own === undefined ? client.denial("operate") : own(client, namespace, value);
       if (denial !== undefined) return denial;
     }
     return undefined;
@@ -207,7 +227,7 @@ export class Settings {
     // Tools set what is true already, to be sure.
     if (present === value) return;
     const own = this.#live[name]?.problem;
-    const problem = own === undefined ? problemOf(name, { present, value }) : own(value);
+    const problem = own === undefined ? problemOf(name, { present, value }) : own(value, client);
     if (problem === undefined) return;
     const where = `(possibly related to argument '${name}')`;
     throw new CommandError(`ERR CONFIG SET failed ${where} - ${problem}`);

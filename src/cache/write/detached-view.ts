@@ -130,6 +130,7 @@ class DetachedView implements StepItems {
   readonly #owners = new Map<DraftPages, Uint8Array>();
   #bytes = 0;
   #awaits: StepWait | undefined;
+  #allowsOverLimit = false;
 
   constructor(job: LongJob, reads: ReadAhead) {
     this.namespace = job.namespace;
@@ -211,6 +212,10 @@ class DetachedView implements StepItems {
     this.#awaits = undefined;
   }
 
+  allowOverLimit(): void {
+    this.#allowsOverLimit = true;
+  }
+
   allowManyKeys(): void {
     // Every step may use that many from cluster version 4.
   }
@@ -227,7 +232,13 @@ class DetachedView implements StepItems {
       const pages = value && entry.pages && this.#pageWrites(entry.pages);
       writes.push({ key, isDeleted, value, tags, expiresAt: expiry, pages });
     }
-    return { kind: "done", result, writes, awaits: this.#awaits };
+    return {
+      kind: "done",
+      result,
+      writes,
+      allowsOverLimit: this.#allowsOverLimit,
+      awaits: this.#awaits,
+    };
   }
 
   #pageWrites(pages: DraftPages): LongWrite["pages"] {

@@ -152,6 +152,10 @@ export class StepView implements StepItems {
     this.awaits = undefined;
   }
 
+  allowOverLimit(): void {
+    this.#decision.mayExceedLimit = true;
+  }
+
   allowManyKeys(): void {
     // Older nodes would not read its record.
     if (this.hasPages) this.#keysMax = limits.longStepChangesMax;

@@ -87,6 +87,7 @@ export class ReadSet {
     this.#validate(writes, items);
     if (outcome.kind === "error") throw new CacheError(outcome.code, outcome.message);
     if (outcome.awaits !== undefined) items.wait(outcome.awaits);
+    if (outcome.allowsOverLimit) items.allowOverLimit();
     // Before any write, which may replace the item that has the pages.
     const pages = writes.map((write) => write.pages && changedPages(write.pages, items));
     for (const [at, { key, isDeleted, value, tags, expiresAt }] of writes.entries()) {

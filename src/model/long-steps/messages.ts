@@ -84,6 +84,7 @@ const outcome = union({
   done: struct({
     result: bytes,
     writes: list(write),
+    allowsOverLimit: flag,
     awaits: optional(struct({ keys: list(bytes), line: text() })),
   }),
   error,

@@ -19,6 +19,7 @@ import { errorReply, ok, type Reply } from "../../../resp/reply.js";
 import { cursorAt } from "../../../service/key-scan.js";
 import { type Client, type Command, clientCommands, isClientCommand } from "../client.js";
 import { errorOf } from "../data.js";
+import { redisPolicyOf } from "../eviction-setting.js";
 import { everyKeyOf } from "../keyspace.js";
 
 const none = emptyBytes;
@@ -221,14 +222,14 @@ export const serverCommands = clientCommands("server", {
     "Returns node information and statistics.",
     {
       serve: async (client, words) => {
-        const { info, keyspace } = client.services;
+        const { info, keyspace, databases } = client.services;
         const sections = words.slice(1).map((word) => textOf(word).toLowerCase());
         // Every client asks for all sections when it connects, which must not count keys.
         const sizes = () =>
           sections.includes("keyspace") ? keyspace.exactSizes() : keyspace.sizes();
         const items = client.kind === "cluster" ? undefined : await sizes();
-        // Job queues warn of any other policy.
-        const own = keyspace.evicts(client.namespace) ? {} : { maxmemory_policy: "noeviction" };
+        // Job queues and tag-aware caches check the policy of their database.
+        const own = { maxmemory_policy: redisPolicyOf(databases.configOf(client.namespace)) };
         const isShown = (namespace: string): boolean => client.may("see", namespace);
         return { kind: "text", text: info.text(sections, items, own, isShown) };
       },

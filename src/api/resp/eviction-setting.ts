@@ -1,0 +1,41 @@
+// `maxmemory-policy`: the eviction policy of the selected database, under Redis' names.
+
+import type { EvictionPolicy, NamespaceConfig } from "../../model/namespace-config.js";
+
+/** Policies that do not exist here become the nearest one that evicts the same kinds of keys. */
+const policies: ReadonlyMap<string, EvictionPolicy> = new Map([
+  ["volatile-lru", "volatile-lru"],
+  ["volatile-lfu", "volatile-lfu"],
+  ["volatile-random", "volatile-lru"],
+  ["volatile-ttl", "volatile-lru"],
+  ["allkeys-lru", "lru"],
+  ["allkeys-lfu", "adaptive"],
+  ["allkeys-random", "adaptive"],
+  ["noeviction", "none"],
+]);
+
+export function redisPolicyOf({ eviction }: NamespaceConfig): string {
+  return [...policies].find(([, policy]) => policy === eviction)?.[0] ?? "allkeys-lfu";
+}
+
+/** The policy that a value of CONFIG SET selects for a namespace, or why it cannot. */
+export function chosenPolicy(
+  value: string,
+  name: string,
+  config: NamespaceConfig,
+): { readonly policy: EvictionPolicy } | { readonly problem: string } {
+  const policy = policies.get(value.toLowerCase());
+  if (policy === undefined) {
+    return {
+      problem: `argument(s) must be one of the following: ${[...policies.keys()].join(", ")}`,
+    };
+  }
+  if (value.toLowerCase() === redisPolicyOf(config)) return { policy: config.eviction };
+  if (!mustNeverEvict(config)) return { policy };
+  const why = `namespace ${name} is set up for queues, locks or durable data, which eviction would lose`;
+  return { problem: `${why}; use cachectl namespace set` };
+}
+
+function mustNeverEvict({ eviction, oneSlot, writeConcern }: NamespaceConfig): boolean {
+  return eviction === "none" && (oneSlot || writeConcern === "insync");
+}
