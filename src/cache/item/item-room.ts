@@ -8,6 +8,7 @@ import { unitBytes } from "../memory/size-class.js";
 import { headBytes, inlineValueMax, shortKeyMax, shortValueMax } from "./item-head.js";
 import { largeBytes } from "./large-items.js";
 import { headerBytes, type Pieces } from "./pieces.js";
+import { Reservations } from "./reservations.js";
 
 export class ItemRoom {
   /** Contents up to this size are stored in the slot. */
@@ -18,7 +19,7 @@ export class ItemRoom {
   #first: Handle = none;
   #content = 0;
   /** Reserved for the other items of a group. */
-  readonly #more: { readonly content: number; slot: Handle; first: Handle }[] = [];
+  readonly #more = new Reservations();
 
   constructor(arena: Arena, pieces: Pieces) {
     this.#arena = arena;
@@ -48,7 +49,7 @@ export class ItemRoom {
   keep(content: number): boolean {
     // Writes that replace an item of the same size leave the reservation as it is.
     const isKept = content === this.#content && this.#slot !== none;
-    if (isKept && this.#more.length === 0) return true;
+    if (isKept && this.#more.isEmpty) return true;
     this.release();
     this.#content = content;
     this.#slot = this.#allocateSlot(content);
@@ -68,7 +69,7 @@ export class ItemRoom {
       this.#arena.free(slot);
       return false;
     }
-    this.#more.push({ content, slot, first });
+    this.#more.add({ content, slot, first });
     return true;
   }
 
@@ -86,12 +87,7 @@ export class ItemRoom {
 
   /** Follows a slot that has moved. Returns whether it is the reserved one, not an item yet. */
   follow(from: Handle, to: Handle): boolean {
-    for (const one of this.#more) {
-      if (from === one.first) one.first = to;
-      if (from !== one.slot) continue;
-      one.slot = to;
-      return true;
-    }
+    if (this.#more.follow(from, to)) return true;
     if (from === this.#first) this.#first = to;
     if (from !== this.#slot) return false;
     this.#slot = to;
@@ -100,14 +96,8 @@ export class ItemRoom {
 
   /** A slot for contents of this size; {@link none} = no memory. */
   takeSlot(content: number): Handle {
-    if (this.#more.length > 0) {
-      const kept = this.#more.find((one) => one.content === content && one.slot !== none);
-      if (kept !== undefined) {
-        const { slot: taken } = kept;
-        kept.slot = none;
-        return taken;
-      }
-    }
+    const kept = this.#more.isEmpty ? none : this.#more.take("slot", content);
+    if (kept !== none) return kept;
     if (this.#slot === none || content !== this.#content) return this.#allocateSlot(content);
     const slot = this.#slot;
     this.#slot = none;
@@ -116,12 +106,8 @@ export class ItemRoom {
 
   /** Pieces for contents that are too large for a slot; {@link none} = no memory. */
   takePieces(content: number): Handle {
-    const kept = this.#more.find((one) => one.content === content && one.first !== none);
-    if (kept !== undefined) {
-      const { first: taken } = kept;
-      kept.first = none;
-      return taken;
-    }
+    const kept = this.#more.take("first", content);
+    if (kept !== none) return kept;
     if (this.#first === none || content !== this.#content) return this.#pieces.allocate(content);
     const first = this.#first;
     this.#first = none;

@@ -12,8 +12,9 @@ export class ScriptLimitError extends Error {
   override readonly name = "ScriptLimitError";
 }
 
-/** Bytes of strings that scripts may make. */
-const bytesMax = 32 * 1024 * 1024;
+/** Bytes of strings that scripts may make or pass to commands, and the same in the background. */
+const usualBytesMax = 32 * 1024 * 1024;
+const backgroundBytesMax = 256 * 1024 * 1024;
 /** Instructions take some ten milliseconds. The time is for those that take long, like commands. */
 const usual = { instructions: 250_000, ms: 500 };
 /** What scripts may use before they move to the background thread. */
@@ -27,6 +28,7 @@ const lookMs = 10;
 
 export class ScriptBudget {
   readonly #instructionsMax: number;
+  readonly #bytesMax: number;
   readonly #msMax: number;
   #instructions = 0;
   #bytes = 0;
@@ -47,6 +49,7 @@ export class ScriptBudget {
     this.#clock = clock;
     this.#begunAt = clock.now();
     this.#nextLook = this.#begunAt + lookMs;
+    this.#bytesMax = longMs === backgroundScriptMs ? backgroundBytesMax : usualBytesMax;
     if (longMs === "slice") {
       this.#msMax = slice.ms;
       this.#instructionsMax = slice.instructions;
@@ -63,7 +66,7 @@ export class ScriptBudget {
    */
   beginScript(): void {
     const instructions = this.#instructions / this.#instructionsMax;
-    this.#usedEarlier += Math.max(instructions, this.#bytes / bytesMax);
+    this.#usedEarlier += Math.max(instructions, this.#bytes / this.#bytesMax);
     this.#instructions = 0;
     this.#bytes = 0;
     this.#earlierMs = this.#clock.now() - this.#begunAt;
@@ -83,7 +86,8 @@ export class ScriptBudget {
   /** @throws {ScriptLimitError} */
   spendBytes(count: number): void {
     this.#bytes += count;
-    if (this.#bytes > bytesMax) this.#exceed(`allocated more than ${bytesMax} bytes of strings`);
+    if (this.#bytes > this.#bytesMax)
+      this.#exceed(`allocated more than ${this.#bytesMax} bytes of strings`);
   }
 
   /** Only processor time counts, since others may have the processor. @throws {ScriptLimitError} */

@@ -1,0 +1,77 @@
+// The memory that is reserved for the items of one group record. A group may have 65,536 items, so
+// beyond a few they are indexed: searching for each would block the node for seconds.
+
+import { type Handle, none } from "../eviction/item-access.js";
+
+/** `first` is the first piece, if the contents are too large for the slot. `none` = taken. */
+export type Reservation = { readonly content: number; slot: Handle; first: Handle };
+type Part = "slot" | "first";
+
+const unindexedMax = 16;
+
+type Index = {
+  readonly byHandle: Map<Handle, Reservation>;
+  /** Those that still have this part, by the size of their contents. */
+  readonly free: Record<Part, Map<number, Reservation[]>>;
+};
+
+export class Reservations {
+  readonly #all: Reservation[] = [];
+  #index: Index | undefined;
+
+  get isEmpty(): boolean {
+    return this.#all.length === 0;
+  }
+
+  add(one: Reservation): void {
+    this.#all.push(one);
+    if (this.#index !== undefined) enter(this.#index, one);
+    else if (this.#all.length > unindexedMax) {
+      this.#index = { byHandle: new Map(), free: { slot: new Map(), first: new Map() } };
+      for (const each of this.#all) enter(this.#index, each);
+    }
+  }
+
+  /** Removes one. Call it until it returns undefined. */
+  pop(): Reservation | undefined {
+    this.#index = undefined;
+    return this.#all.pop();
+  }
+
+  /** Hands out a part that was reserved for contents of this size; `none` = there is none. */
+  take(part: Part, content: number): Handle {
+    const one =
+      this.#index === undefined
+        ? this.#all.find((each) => each.content === content && each[part] !== none)
+        : this.#index.free[part].get(content)?.pop();
+    if (one === undefined) return none;
+    const taken = one[part];
+    one[part] = none;
+    this.#index?.byHandle.delete(taken);
+    return taken;
+  }
+
+  /** Follows memory that has moved. Returns whether it is a reserved slot. */
+  follow(from: Handle, to: Handle): boolean {
+    const one =
+      this.#index === undefined
+        ? this.#all.find(({ slot, first }) => slot === from || first === from)
+        : this.#index.byHandle.get(from);
+    if (one === undefined) return false;
+    const part = one.slot === from ? "slot" : "first";
+    one[part] = to;
+    this.#index?.byHandle.delete(from);
+    this.#index?.byHandle.set(to, one);
+    return part === "slot";
+  }
+}
+
+function enter({ byHandle, free }: Index, one: Reservation): void {
+  for (const part of ["slot", "first"] as const) {
+    if (one[part] === none) continue;
+    byHandle.set(one[part], one);
+    const same = free[part].get(one.content);
+    if (same === undefined) free[part].set(one.content, [one]);
+    else same.push(one);
+  }
+}
