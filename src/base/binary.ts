@@ -245,7 +245,9 @@ export class Writer {
     const before = this.#bytes;
     assert(before.length > 0 || this.#length === 0, "a finished writer is used again");
     const { length } = this;
-    this.#bytes = new Uint8Array(Math.max(needed - this.#start, length * 2));
+    // The fields after a large value must not double the buffer again.
+    const least = needed - this.#start;
+    this.#bytes = new Uint8Array(Math.max(least + (least >> 8), length * 2));
     this.#bytes.set(before.subarray(this.#start, this.#length));
     if (this.#isScratch) release(before);
     this.#isScratch = false;

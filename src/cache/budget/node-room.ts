@@ -74,8 +74,9 @@ function fitOn(
   const lack = bytes - Math.max(0, room) - freedOn(account, writer.state, choice);
   // ⚑ write-needs-room
   if (lack <= 0) return undefined;
-  if (terms.isFull) account.evicted += lack;
-  if (terms.isFull && (isSilent || !terms.defersToPeer)) {
+  const evicts = bytes >= terms.evictsFrom;
+  if (evicts) account.evicted += lack;
+  if (evicts && (isSilent || !terms.defersToPeer)) {
     const { replaced, now } = demand;
     const need = { account, bytes: lack, max: limits.evictionsPerWriteMax, replaced, now };
     const { left, isCutShort } = take(writer, need, choice);
@@ -85,7 +86,7 @@ function fitOn(
   }
   // ⚑ nobody-waits-for-silence
   if (isSilent) return undefined;
-  return terms.isFull && bytes > terms.largestWrite ? "node-full" : "node-later";
+  return evicts && bytes > terms.largestWrite ? "node-full" : "node-later";
 }
 
 /** Up to `max` evictions that pay the debts to the nodes of a shard. */

@@ -12,12 +12,14 @@ import {
 
 /** A node is full when less than this part is free. */
 const fullPart = 0.05;
+/** From here on, it is full for writes that are large beside a primary's part of the rest. */
+const nearlyFullPart = 0.2;
 /** What the pool keeps however much fixed namespaces use: this part of the memory, at most. */
 const poolFloor = { part: 1 / 32, bytes: 1024 * 1024 };
 /** A primary that evicts gets room from one whose score per slot is this many times its own. */
 const unevenFrom = 1.25;
-/** From this ratio on, its writes wait for that room instead of evicting. */
-const defersFrom = 2;
+/** From this ratio on, its writes wait for that room, if it has little cold data of its own. */
+const defers = { from: 2, belowPart: 1 / 12 };
 /** The part of the memory that moves between primaries in one round. */
 const movedPart = 1 / 64;
 /** A debt is assigned in so many pieces. */
@@ -63,6 +65,7 @@ export type RoomPlan = {
   >)[];
   readonly pinnedRoom: number;
   readonly largestWrite: number;
+  readonly evictsFrom: number;
   readonly isFull: boolean;
   readonly evictsFixed: boolean;
   /** Replicas whose filling must wait for room. */
@@ -91,6 +94,8 @@ export function planRoom(basis: RoomBasis): RoomPlan {
   const needs = claimants.map(({ wanted }) => (wanted <= largestWrite ? wanted : 0));
   const stuck = sum(claimants, ({ held, isSilent }) => (isSilent ? held : 0));
   const isFull = free - stuck - sum(needs, (bytes) => bytes) < capacity * fullPart;
+  const spare = Math.max(0, free - capacity * fullPart) / Math.max(1, 2 * claimants.length);
+  const evictsFrom = isFull ? 0 : free < capacity * nearlyFullPart ? Math.ceil(spare) : capacity;
   const top = Math.max(0, ...givers.map(levelOf));
   const wishes = claimants.map(({ isEvicting }, at) => {
     const giver = givers[at]!;
@@ -110,10 +115,13 @@ export function planRoom(basis: RoomBasis): RoomPlan {
     shares: givers.map((giver, at) => ({
       room: Math.floor(debts[at]! > 0 ? -debts[at]! : rooms[at]!),
       hasColderPeer: levelOf(giver) < top,
-      defersToPeer: (top - levelOf(giver) * defersFrom) * giver.slots > capacity * movedPart,
+      defersToPeer:
+        giver.score < capacity * defers.belowPart &&
+        (top - levelOf(giver) * defers.from) * giver.slots > capacity * movedPart,
     })),
     pinnedRoom: Math.floor(pinnedMax - poolPinned),
     largestWrite: Math.floor(largestWrite),
+    evictsFrom,
     isFull,
     evictsFixed,
     paused,

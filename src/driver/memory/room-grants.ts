@@ -88,7 +88,7 @@ export class RoomGrants {
       isSilent: now - askedAt >= silentMs,
     }));
     const plan = planRoom({ capacity, bytesHere, replicas, claimants });
-    const { largestWrite, isFull, evictsFixed } = plan;
+    const { largestWrite, evictsFrom, isFull, evictsFixed } = plan;
     const isAwaited = plan.paused.length > 0 || claimants.some(({ wanted }) => wanted > 0);
     for (const [at, [node, claim]] of claims.entries()) {
       const { room = 0, hasColderPeer = false, defersToPeer = false } = plan.shares[at] ?? {};
@@ -99,6 +99,7 @@ export class RoomGrants {
         limit,
         pinnedLimit,
         largestWrite,
+        evictsFrom,
         isFull,
         evictsFixed,
         hasColderPeer,

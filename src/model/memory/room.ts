@@ -42,7 +42,9 @@ export const roomTerms = struct({
   pinnedLimit: signed,
   /** The largest write for which evictions could make room. */
   largestWrite: counter(),
-  /** Whether a write without room evicts. Otherwise it waits for the next grant. */
+  /** A write of at least this size evicts if it lacks room. A smaller one waits for the next grant. */
+  evictsFrom: counter(),
+  /** Whether all writes do, and a debt must be paid. */
   isFull: flag,
   /** Whether the pool is used up, so that namespaces with a fixed size are evicted. */
   evictsFixed: flag,
@@ -58,6 +60,7 @@ const noTerms: RoomTerms = {
   limit: Number.POSITIVE_INFINITY,
   pinnedLimit: Number.POSITIVE_INFINITY,
   largestWrite: Number.POSITIVE_INFINITY,
+  evictsFrom: Number.POSITIVE_INFINITY,
   isFull: false,
   evictsFixed: false,
   hasColderPeer: false,
