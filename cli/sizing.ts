@@ -51,7 +51,7 @@ const mib = 1024 ** 2;
 /** Keys never spread quite evenly, and a namespace is full when one node's part is. */
 const unevenKeys = 1.05;
 /** Memory for each byte of a budget: fragmentation, and nodes with more copies than others. */
-const memoryPerBudget = 1.12 / 0.9;
+export const memoryPerBudget = 1.12 / 0.9;
 /** Beyond this part of a core, requests wait for each other. */
 const busyMax = 0.6;
 
@@ -96,8 +96,13 @@ function regionOf(duty: Duty, maxBytes: number, demand: Demand): RegionSize {
   const [limitedBy, working] = needs.reduce((most, need) => (need[1] > most[1] ? need : most));
   const nodes = working + 1;
   const memoryBytes = Math.min(roundedUp(bytes / working, 64 * mib), demand.memoryBytesMax);
-  const containerBytes = memoryBytes + 320 * mib + Math.min(memoryBytes / 4, 256 * mib);
+  const containerBytes = containerBytesFor(memoryBytes);
   return { ...duty, nodes, limitedBy, memoryBytes, containerBytes, cores: coresOf(nodes) };
+}
+
+/** The memory of the container or machine for a node with this `--memory`. */
+export function containerBytesFor(memoryBytes: number): number {
+  return memoryBytes + 320 * mib + Math.min(memoryBytes / 4, 256 * mib);
 }
 
 /** The processor time that so many nodes of a region need together. */

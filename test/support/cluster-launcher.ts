@@ -69,9 +69,9 @@ export class ClusterLauncher implements AsyncDisposable {
   }
 
   /** Starts another node, such as n4, which joins through the first one. */
-  join(id: string): NodeProgram {
+  join(id: string, fields: object = {}): NodeProgram {
     const program = this.#add(Number(id.slice(1)) - 1);
-    writeConfig(program.planned, { join: this.addresses[0] });
+    writeConfig(program.planned, { join: this.addresses[0], ...fields });
     program.start();
     return program;
   }
