@@ -10,9 +10,17 @@ const sparesMax = 16;
 /** Weak, so that an idle process keeps nothing. */
 const spares: WeakRef<ArrayBuffer>[] = [];
 
+let watcher: (() => void) | undefined;
+
+/** Sets a function that is called whenever this process handles a large value. */
+export function watchLargeBuffers(watch: () => void): void {
+  watcher = watch;
+}
+
 /** A buffer of at least so many bytes, with any contents. */
 export function takeLargeBuffer(least: number): ArrayBuffer {
   const bytes = Math.max(largeBufferBytes, sizeClassOf(least - headerBytes)) + headerBytes;
+  watcher?.();
   for (let at = spares.length - 1; at >= 0; at--) {
     const spare = spares[at]?.deref();
     if (spare !== undefined && spare.byteLength !== bytes) continue;

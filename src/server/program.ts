@@ -7,6 +7,7 @@ import { CacheError } from "../model/cache-error.js";
 import { DataDirectoryError } from "../platform/data-directory-error.js";
 import { onEndSignal } from "../platform/end-signals.js";
 import { AddressInUseError } from "../platform/free-ports.js";
+import { guardAgainstGarbage } from "../platform/garbage-guard.js";
 import { formatStore } from "../platform/level-log-store.js";
 import { releaseVersion } from "../platform/release.js";
 import { printFailure } from "./config/failure.js";
@@ -99,6 +100,7 @@ async function run(words: readonly string[]): Promise<void> {
     fail(`${config.id}: ${reason}`, 1, isRemoved);
   };
   demandAddressable(config.memoryBytes);
+  guardAgainstGarbage(config.memoryBytes);
   const running = await startNode(config, ended, () => readNodeFields(flags, process.cwd()));
   greet(config);
   if (running.node.lostVotes.includes(config.id)) {

@@ -1,0 +1,33 @@
+// Collects the garbage of large values before it takes a node beyond its container. V8 starts to
+// collect by itself, but in small steps, while retries and forwarded requests may leave 8 MB each.
+
+import { getHeapStatistics, setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
+import { watchLargeBuffers } from "../base/large-buffers.js";
+
+const mib = 1024 * 1024;
+/** What a process usually has besides its items. Below this, a pause is not worth it. */
+const usualBytes = 224 * mib;
+/** Bytes of new buffers from one collection to the next, at least. */
+const garbageBytes = 40 * mib;
+
+/** @param memoryBytes the node's memory for items */
+export function guardAgainstGarbage(memoryBytes: number): void {
+  let least = Number.POSITIVE_INFINITY;
+  let collect: (() => void) | undefined;
+  watchLargeBuffers(() => {
+    const external = getHeapStatistics().external_memory;
+    least = Math.min(least, external);
+    if (external - least < garbageBytes) return;
+    if (process.memoryUsage.rss() < memoryBytes + usualBytes) return;
+    collect ??= collector();
+    collect();
+    // The buffers are freed in the background, so the next call finds the new minimum.
+    least = Number.POSITIVE_INFINITY;
+  });
+}
+
+function collector(): () => void {
+  setFlagsFromString("--expose-gc");
+  return runInNewContext("gc") as () => void;
+}
