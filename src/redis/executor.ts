@@ -22,7 +22,7 @@ import {
   type ScriptMessage,
   unknownInScript,
 } from "./step-scripts.js";
-import { PreparedCall, type StepCall, type StepResult } from "./steps.js";
+import { LocalCall, PreparedCall, type StepCall, type StepResult } from "./steps.js";
 import { type Args, CommandError, integerOf, textOf } from "./types/args.js";
 import { Items } from "./types/items.js";
 
@@ -53,6 +53,9 @@ export function createStepProgram(world: StepWorld): StepProgram {
   const execute = (call: PreparedCall, view: StepItems): Uint8Array =>
     call.encodeResult(new Step(world, call, view).execute());
   return (payload, view) => {
+    if (payload instanceof LocalCall && payload.keepsResult) {
+      return payload.keep(new Step(world, payload, view).execute());
+    }
     if (payload instanceof PreparedCall) return execute(payload, view);
     const bytes = payloadBytes(payload);
     return isCoordination(bytes)
@@ -116,7 +119,8 @@ class Step implements ScriptHost {
     const { watched, work, version, isKept } = this.#call;
     const { items } = this;
     this.#view.expect?.([...watched.map(({ key }) => key), ...namedKeys(work)]);
-    const isAborted = watched.some(({ key, mark }) => markOf(items.item(key)) !== mark);
+    const isAborted =
+      watched.length > 0 && watched.some(({ key, mark }) => markOf(items.item(key)) !== mark);
     let replies: Reply[] = [];
     let elsewhere: Uint8Array | undefined;
     try {

@@ -128,6 +128,23 @@ export class PreparedCall {
   }
 }
 
+/** A call whose sender is in this process. A local primary need not encode its result. */
+export class LocalCall extends PreparedCall {
+  /** False if another call may repeat this one, and so needs the recorded result. */
+  keepsResult = true;
+  #result: StepResult | undefined = undefined;
+
+  /** Returns what stands for the result in the step's reply. */
+  keep(result: StepResult): Uint8Array {
+    this.#result = result;
+    return emptyBytes;
+  }
+
+  resultOf(payload: Uint8Array): StepResult {
+    return (payload.length === 0 && this.#result) || decodeResult(payload);
+  }
+}
+
 /** Room for the fields of fixed size. */
 const fixedBytes = 128;
 

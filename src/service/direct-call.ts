@@ -35,7 +35,11 @@ export class DirectCall implements ShardCall {
    * False = nothing has happened, and the request has to be routed.
    * @param epoch that the caller routed by; 0 = none
    */
-  start(node: DataNode, request: DataRequest, epoch: number): boolean {
+  start(
+    node: Pick<DataNode, "map" | "self" | "shard">,
+    request: DataRequest,
+    epoch: number,
+  ): boolean {
     if (!isIndependent(request)) return false;
     const shard = shardOf(node.map(), request);
     if (shard?.primary?.node !== node.self || (epoch !== 0 && epoch !== shard.epoch)) return false;

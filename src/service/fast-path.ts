@@ -2,17 +2,20 @@
 // before the batch, and the lease is checked once after it. Declined requests go to `execute`.
 // Hot path: bench:resp.
 
-import { type Instant, longAgo } from "../base/time.js";
+import { after, type Instant, longAgo } from "../base/time.js";
 import { type NamespaceRecord, readModeOf } from "../control/state/control-state.js";
 import type { ShardFastPath } from "../driver/shard/fast-path.js";
 import type { ShardTable } from "../driver/shard/shard-table.js";
+import type { DataRequest } from "../model/data-request.js";
 import type { MapVersion, NamespaceId, Slot } from "../model/ids.js";
+import { limits } from "../model/limits.js";
 import type { ReadMode } from "../model/namespace-config.js";
 import { PlainItem } from "../model/plain-item.js";
 import type { ShardMap } from "../model/shard-map.js";
 import { ReadResult } from "../model/shard-store.js";
 import { slotIn } from "../model/slot.js";
 import type { DataNode } from "./data-node.js";
+import { DirectCall } from "./direct-call.js";
 import type { ListenerMeter, MeteredRequests } from "./traffic/request-meter.js";
 
 /**
@@ -33,10 +36,13 @@ export class FastPathRoute {
   readonly isWritten: boolean;
   /** Whether every read may begin a load. */
   readonly isLoaded: boolean;
+  /** Whether no service layer concerns any of its requests. */
+  readonly isDirect: boolean;
   /** Where its requests are counted, once there were some. */
   gets: MeteredRequests | undefined = undefined;
   loads: MeteredRequests | undefined = undefined;
   sets: MeteredRequests | undefined = undefined;
+  steps: MeteredRequests | undefined = undefined;
 
   constructor(record: NamespaceRecord) {
     const { config } = record;
@@ -47,10 +53,12 @@ export class FastPathRoute {
     this.isRead = !config.oneSlot && config.import !== "following" && config.import !== "returning";
     this.isWritten = this.isRead && config.writePolicy === "cache";
     this.isLoaded = config.origin === "read_through";
+    const isImported = config.import !== "none" && config.import !== "finished";
+    this.isDirect = this.isWritten && config.origin === "none" && !isImported;
   }
 }
 
-type FastPathNode = Pick<DataNode, "clock" | "leased" | "map" | "state">;
+type FastPathNode = Pick<DataNode, "clock" | "leased" | "map" | "self" | "shard" | "state">;
 
 /** The plain requests of one door. */
 export class FastPath {
@@ -102,7 +110,7 @@ export class FastPath {
     return this.#shards !== undefined;
   }
 
-  /** undefined = this node knows no such namespace. Call it during a batch. */
+  /** undefined = this node knows no such namespace. Call it after `begin`. */
   routeOf(namespace: string): FastPathRoute | undefined {
     if (this.#lastRoute?.name === namespace) return this.#lastRoute;
     let route = this.#routes.get(namespace);
@@ -148,6 +156,38 @@ export class FastPath {
     route.sets ??= this.#meter.of("set", route.name);
     if (!this.item.insync) this.#count(route.sets);
     return shard;
+  }
+
+  /**
+   * Starts any request on its local primary, outside a batch. undefined = nothing has happened.
+   * Unless the call has its reply, pass it to the listener's cache as `started`.
+   */
+  start(request: DataRequest): DirectCall | undefined {
+    const node = this.#node;
+    if (node.state !== this.#state) this.#followState();
+    const route = this.routeOf(request.namespace);
+    if (route?.isDirect !== true) return undefined;
+    const now = node.clock.now();
+    const deadline = after(now, limits.defaultDeadlineMs);
+    const call = new DirectCall(now, deadline, after(now, limits.longDeadlineMs));
+    if (!call.start(node, request, 0)) return undefined;
+    if (call.reply !== undefined)
+      this.#meterOf(route, request).add(node.clock.now() - now, undefined);
+    return call;
+  }
+
+  /** Whether this node is the slot's primary, and has served it. Its lease may have expired. */
+  leads(slot: Slot): boolean {
+    const node = this.#node;
+    if (node.state !== this.#state) this.#followState();
+    const shard = this.#map.shards[this.#slotTable[slot] ?? -1];
+    return shard?.primary?.node === node.self && node.shard(shard.id)?.row.servesAt(0) === true;
+  }
+
+  #meterOf(route: FastPathRoute, { kind }: DataRequest): MeteredRequests {
+    if (kind !== "step") return this.#meter.of(kind, route.name);
+    route.steps ??= this.#meter.of(kind, route.name);
+    return route.steps;
   }
 
   /** Ends the batch. False = the lease has ended, so none of its answers may leave. */

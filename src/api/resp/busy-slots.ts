@@ -13,10 +13,14 @@ export class BusySlots {
     return this.#slots === undefined;
   }
 
-  /** Whether a request on the slot has to wait. Reads may overtake reads. */
-  holdsUp(slot: Slot, isWrite: boolean): boolean {
-    const busy = this.#slots?.get(slot);
-    return busy !== undefined && (isWrite || busy.writes > 0);
+  /** Whether a request on these slots has to wait. Reads may overtake reads. */
+  holdsUpAny(slots: readonly Slot[], isWrite: boolean): boolean {
+    if (this.#slots === undefined) return false;
+    for (const slot of slots) {
+      const busy = this.#slots.get(slot);
+      if (busy !== undefined && (isWrite || busy.writes > 0)) return true;
+    }
+    return false;
   }
 
   /** Notes a request on the slot, or its end. */

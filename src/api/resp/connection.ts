@@ -553,6 +553,7 @@ export class Connection implements Client, Holder {
       isGone: () => this.#socket.destroyed,
       destroy: () => this.#socket.destroy(),
       wake: () => this.#wake(),
+      hasMore: () => !this.#parser.isEmpty,
     });
     return this.#runs.run(command, words);
   }
@@ -584,7 +585,7 @@ export class Connection implements Client, Holder {
     // until the primary's news.
     const isPrimarys = this.watched.length > 0 || this.isExecuting || this.tracker !== undefined;
     if (isPrimarys || this.isImporter) return "linearizable";
-    if (this.services.keyspace.isReadNearby(this.namespace)) return undefined;
+    if (this.services.data.options.facts.of(this.namespace).isReadNearby) return undefined;
     return this.readsCopies ? "any" : "linearizable";
   }
 

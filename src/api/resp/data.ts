@@ -6,6 +6,7 @@ import { emptyBytes } from "../../base/bytes.js";
 import { after } from "../../base/time.js";
 import { plainFootprint } from "../../cache/footprint.js";
 import type { Executed } from "../../driver/shard/shard-call.js";
+import type { ShardDriver } from "../../driver/shard/shard-driver.js";
 import { keyProblem } from "../../model/argument-check.js";
 import { CacheError, type ErrorCode, errorTable } from "../../model/cache-error.js";
 import { needsVersion } from "../../model/cluster-version.js";
@@ -26,19 +27,14 @@ import { slotOf } from "../../model/slot.js";
 import type { Clock } from "../../ports/clock.js";
 import { type Described, demand, type ItemCommand, keysOf } from "../../redis/commands/command.js";
 import { itemCommand } from "../../redis/commands/item-commands.js";
-import { announcesCommands } from "../../redis/key-events.js";
 import type { ScriptMessage } from "../../redis/step-scripts.js";
-import {
-  decodeResult,
-  PreparedCall,
-  type StepCall,
-  type StepResult,
-  type Watched,
-} from "../../redis/steps.js";
+import { LocalCall, type StepCall, type StepResult, type Watched } from "../../redis/steps.js";
 import { type Args, crossSlot, integerOf, textOf, withPrefix } from "../../redis/types/args.js";
 import { type ErrorReply, errorReply, type Reply } from "../../resp/reply.js";
 import type { RespVersion } from "../../resp/reply-writer.js";
 import type { CacheService } from "../../service/cache-service.js";
+import type { DirectCall } from "../../service/direct-call.js";
+import type { FastPath } from "../../service/fast-path.js";
 import type { ImportGate } from "../../service/import/import-gate.js";
 import type { OneSlots } from "../../service/one-slots.js";
 import type { ReadYourWrites } from "../../service/read-your-writes.js";
@@ -46,6 +42,7 @@ import type { Caller, RequestQueue } from "../../service/request-context.js";
 import type { Databases } from "./databases.js";
 import { readLong } from "./long-reads.js";
 import { allOf, andThen, type MaybeAsync } from "./maybe-async.js";
+import type { Facts, NamespaceFacts } from "./namespace-facts.js";
 import type { Published } from "./peers.js";
 import type { Notifications } from "./push/notifications.js";
 import { knowsOwnChanges, type Tracker, type Tracking } from "./push/tracking.js";
@@ -92,13 +89,16 @@ export type DataOptions = {
   readonly processName: string;
   readonly map: () => ShardMap;
   readonly clusterVersion: () => number;
-  readonly leaseMs: () => number;
+  readonly facts: NamespaceFacts;
+  readonly direct: Pick<FastPath, "leads" | "start">;
   /** The cluster port of another node; see {@link Peers.addressOf}. */
   readonly addressOf: (node: NodeId) => string | undefined;
   /** Grows whenever a request here waits before it takes effect. */
   readonly writesInWait: () => number;
-  /** Whether this node serves a slot as primary now. */
-  readonly servesHere: (slot: Slot) => boolean;
+  /** The primary of a slot, if it is on this node. */
+  readonly primaryOf: (
+    slot: Slot,
+  ) => Pick<ShardDriver, "hasBlockedClients" | "mayServe"> | undefined;
 };
 
 /** The turn of a client that waits for something to do. */
@@ -134,6 +134,7 @@ export type StepAnswer =
 type SentStep = Pick<DataClient, "namespace" | "tracker"> & {
   readonly client: DataClient;
   readonly how: StepHow;
+  readonly call: LocalCall;
   /** Whether the result lists the keys, for a client with a cache of its own. */
   readonly isKept: boolean;
   readonly answered: ReturnType<Tracking["sends"]> | undefined;
@@ -145,8 +146,6 @@ const versionNeeded = 2;
 const partsSince = 3;
 /** Bytes of a step, with its envelope: it must fit into a message to another node. */
 const callBytesMax = limits.messageBytesMax - 128 * 1024;
-/** Milliseconds of the longest script: its request must still be answered in time. */
-const longScriptMsMax = limits.defaultDeadlineMs / 2;
 /** Slots that one request asks in one turn. */
 export const slotsAtOnce = 256;
 
@@ -192,27 +191,41 @@ export class Data {
     // Only primaries know who waits.
     const isForCopies = isRead && client.readMode !== "linearizable" && turn === undefined;
     const keeps = isRead && this.keepsNext(client);
+    const how = { work: commandsOf([words]), isRead, keeps, isForCopies, turn };
+    if (keys.length > 1 || command.isLong === true) {
+      const reply = this.#runInParts(client, command, words, how);
+      if (reply !== undefined) return reply;
+    }
+    return andThen(this.step(client, keys[0] ?? emptyBytes, how), onlyReply);
+  }
+
+  /** Runs a command that may need several steps. undefined = it needs only one. */
+  #runInParts(
+    client: DataClient,
+    command: ItemCommand,
+    words: Args,
+    { isRead, keeps = false, isForCopies = false, turn }: StepHow,
+  ): MaybeAsync<Reply> | undefined {
+    const facts = this.options.facts.of(client.namespace);
     const send: SendStep = (key, work) =>
       this.step(client, key, { work, isRead, keeps, isForCopies, turn });
-    if (keys.length > 1) {
-      const shares = sharesOf(command, words, this.options.slots.slotsOf(client.namespace));
-      if (shares.length > 1) {
-        if (client.kind === "cluster" || command.spread === undefined) return errorReply(crossSlot);
-        this.checkArguments(client.namespace, command, words);
-        return spread(command, words, shares, send);
-      }
+    const keys = keysOf(command, words);
+    const shares = keys.length > 1 ? sharesOf(command, words, facts.slotOf) : [];
+    if (shares.length > 1) {
+      if (client.kind === "cluster" || command.spread === undefined) return errorReply(crossSlot);
+      this.checkArguments(client.namespace, command, words);
+      return spread(command, words, shares, send);
     }
-    const key = keys[0] ?? emptyBytes;
-    const isInParts = command.isLong === true && !this.#isRelayed(client);
-    if (isInParts && this.options.clusterVersion() >= partsSince) {
-      return readLong(words, (work) => send(key, work));
-    }
-    return andThen(send(key, commandsOf([words])), onlyReply);
+    const isInParts = command.isLong === true && !isRelayed(client, facts);
+    if (!isInParts || facts.clusterVersion < partsSince) return undefined;
+    return readLong(words, (work) => send(keys[0] ?? emptyBytes, work));
   }
 
   /** Runs a step on the slot of a key. */
   step(client: DataClient, key: Uint8Array, how: StepHow): MaybeAsync<StepAnswer> {
-    if (this.#isRelayed(client)) return this.#relay(client, key, how);
+    if (isRelayed(client, this.options.facts.of(client.namespace))) {
+      return this.#relay(client, key, how);
+    }
     const isLate =
       client.isImporter && this.options.imports.phaseOf(client.namespace) !== "following";
     // Its copy would replace what clients have written since the switch.
@@ -224,10 +237,6 @@ export class Data {
       );
     }
     return this.#stepHere(client, key, how);
-  }
-
-  #isRelayed({ namespace, isImporter }: DataClient): boolean {
-    return isImporter !== true && this.options.imports.relays(namespace);
   }
 
   /** Lets the old server of an import run a step. */
@@ -258,44 +267,61 @@ export class Data {
     }));
     answered?.({ record: { shard: 0 as ShardId, sequence: noSequence }, isChanged: false, seen });
     if (tracker && !tracker.isNoLoop && !isRead) tracker.changed.push({ namespace, keys: written });
-    const replies = answer.replies.map((bytes): Reply => ({ kind: "encoded", bytes }));
+    const replies = answer.replies.map(encodedReply);
     const denied = this.#publish(client, answer.messages, isRead, how.defer);
     return denied ?? { isAborted: answer.isAborted, replies };
   }
 
   #stepHere(client: DataClient, key: Uint8Array, how: StepHow): MaybeAsync<StepAnswer> {
     const { namespace, tracker } = client;
-    const { work, isRead, keeps = false } = how;
+    const { work, isRead, keeps = false, watched = noWatches } = how;
+    const facts = this.options.facts.of(namespace);
     // A script without keys may run anywhere.
     const isKeyless = key.length === 0 && work.kind === "script" && work.keys.length === 0;
-    const isAnywhere = isKeyless && this.options.slots.homeOf(namespace) === undefined;
+    const isAnywhere = isKeyless && facts.tag === undefined;
     const moved = isAnywhere ? undefined : this.redirection(client, key, how.isForCopies);
     if (moved !== undefined) return moved;
-    const present = this.options.clusterVersion();
+    const present = facts.clusterVersion;
     if (present < versionNeeded) {
       return errorOf(needsVersion("this command", { needed: versionNeeded, present }));
     }
     const isKept = keeps || (!isRead && tracker !== undefined && knowsOwnChanges(tracker));
-    const request = this.#requestOf(client, key, how, isKept);
-    const tooLong = tooLongForStep(request.call.length);
+    const { tag, longScriptMs: longMs, config } = facts;
+    const isAnnounced = !isRead && facts.isAnnounced;
+    const elementsMax = config.maxStepElements;
+    const { version } = client;
+    const step = { version, watched, isKept, work, tag, elementsMax, isAnnounced, longMs };
+    const call = new LocalCall(step, present);
+    call.keepsResult = how.turn === undefined;
+    const tooLong = tooLongForStep(call.length);
     if (tooLong !== undefined) return tooLong;
     const { tracking } = this.options;
     const answered =
       tracker && isKept ? tracking.sends(tracker, namespace, keeps ? readBy(work) : []) : undefined;
-    const sent = { client, namespace, tracker, how, isKept, answered };
-    return andThen(this.ask(request, client.past, how.turn?.caller, client.queue), (answer) => {
-      if (answer instanceof CacheError || answer.kind !== "step") {
-        answered?.();
-        if (answer instanceof CacheError) return errorOf(answer);
-        return errorReply("ERR unexpected response from the shard");
-      }
-      client.received?.(answer.result.length);
-      const result = decodeResult(answer.result);
-      const mayPush = tracker !== undefined || result.messages.length + result.events.length > 0;
-      if (!mayPush) return this.#conclude(sent, answer.fence, result);
-      // Push messages must follow the reply, which needs its place in the client's queue first.
-      return Promise.resolve().then(() => this.#conclude(sent, answer.fence, result));
-    });
+    const sent = { client, namespace, tracker, how, call, isKept, answered };
+    const request = requestOf(client, key, how, call);
+    const answer = this.ask(request, client.past, how.turn?.caller, client.queue);
+    return answer instanceof Promise
+      ? this.#receiveLater(sent, answer)
+      : this.#receive(sent, answer);
+  }
+
+  #receiveLater(sent: SentStep, answer: Promise<DataReply | CacheError>): Promise<StepAnswer> {
+    return answer.then((late) => this.#receive(sent, late));
+  }
+
+  #receive(sent: SentStep, answer: DataReply | CacheError): MaybeAsync<StepAnswer> {
+    if (answer instanceof CacheError || answer.kind !== "step") {
+      sent.answered?.();
+      if (answer instanceof CacheError) return errorOf(answer);
+      return errorReply("ERR unexpected response from the shard");
+    }
+    const result = sent.call.resultOf(answer.result);
+    for (const { length } of result.replies) sent.client.received?.(length);
+    const mayPush = sent.tracker !== undefined || result.messages.length + result.events.length > 0;
+    if (!mayPush) return this.#conclude(sent, answer.fence, result);
+    // Push messages must follow the reply, which needs its place in the client's queue first.
+    return Promise.resolve().then(() => this.#conclude(sent, answer.fence, result));
   }
 
   /** Passes on the invalidations, events and messages of a step, and returns its replies. */
@@ -318,8 +344,8 @@ export class Data {
     }
     if (isChanged) client.written?.noteFence(namespace, fence);
     for (const event of events) this.options.notifications.announce(namespace, event);
-    const denied = this.#publish(client, messages, isRead, defer);
-    return denied ?? { isAborted, replies: replies.map((bytes) => ({ kind: "encoded", bytes })) };
+    const denied = messages.length > 0 ? this.#publish(client, messages, isRead, defer) : undefined;
+    return denied ?? { isAborted, replies: replies.map(encodedReply) };
   }
 
   /** Sends the messages of scripts, or returns why the client may not. */
@@ -341,33 +367,6 @@ export class Data {
     return undefined;
   }
 
-  #requestOf(client: DataClient, key: Uint8Array, how: StepHow, isKept: boolean): StepRequest {
-    const { slots, databases, leaseMs, clusterVersion } = this.options;
-    const { version, namespace } = client;
-    const { work, isRead, watched = noWatches, turn } = how;
-    const tag = slots.homeOf(namespace)?.tag;
-    // Job queues move a thousand jobs in one script, and are stuck for good if it is refused. So
-    // their databases get all the time that a node can stand still without losing its lease.
-    const longMs = tag === undefined ? 0 : Math.min(longScriptMsMax, Math.floor(leaseMs() / 2));
-    const { maxStepElements: elementsMax, keyspaceEvents } = databases.configOf(namespace);
-    const isAnnounced = !isRead && announcesCommands(keyspaceEvents);
-    const call = { version, watched, isKept, work, tag, elementsMax, isAnnounced, longMs };
-    return {
-      kind: "step",
-      namespace,
-      key,
-      call: new PreparedCall(call, clusterVersion()),
-      isRead,
-      // An imported value that a failover loses would bring back the value from before it.
-      writeConcern: client.isImporter ? "insync" : undefined,
-      // A read can be retried without one.
-      identity: isRead ? undefined : turn?.identity,
-      readMode: how.isForCopies === true ? client.readMode : "linearizable",
-      waitMs: turn?.waitMs ?? 0,
-      waitedMs: turn?.waitedMs ?? 0,
-    };
-  }
-
   /** Sends a request to the shard that it belongs to. */
   ask(
     request: DataRequest,
@@ -375,13 +374,22 @@ export class Data {
     caller?: Caller,
     queue?: RequestQueue,
   ): MaybeAsync<DataReply | CacheError> {
+    // It must not overtake queued requests.
+    const started = queue?.isRunning ? undefined : this.options.direct.start(request);
+    const reply = started?.reply;
+    if (reply === undefined) return this.#route(request, { past, caller, queue, started });
+    past?.answered(request, reply);
+    return reply;
+  }
+
+  #route(request: DataRequest, routing: Routing): MaybeAsync<DataReply | CacheError> {
     let answer: DataReply | CacheError | undefined;
     let resolveLater: ((late: DataReply | CacheError) => void) | undefined;
     const respond = (executed: Executed): void => {
       answer = executed.ok ? executed.reply : executed.error;
       resolveLater?.(answer);
     };
-    this.execute(request, past, respond, caller, queue);
+    this.execute(request, routing.past, respond, routing);
     if (answer !== undefined) return answer;
     return new Promise((resolve) => {
       resolveLater = resolve;
@@ -393,8 +401,7 @@ export class Data {
     request: DataRequest,
     past: ReadYourWrites | undefined,
     respond: (executed: Executed) => void,
-    caller?: Caller,
-    queue?: RequestQueue,
+    { caller, queue, started }: Routing = {},
   ): void {
     const { cache, clock, databases } = this.options;
     const deadline = after(clock.now(), limits.defaultDeadlineMs + waitMsOf(request));
@@ -408,6 +415,7 @@ export class Data {
       mayTakeLong: true,
       caller,
       queue,
+      started,
     };
     cache.execute(request, options, (executed) => {
       const isUnknown = !executed.ok && executed.error.code === "UNKNOWN_NAMESPACE";
@@ -416,7 +424,7 @@ export class Data {
         return;
       }
       void databases.begin(request.namespace).then((isThere) => {
-        if (isThere) cache.execute(request, options, respond);
+        if (isThere) cache.execute(request, { ...options, started: undefined }, respond);
         else respond(executed);
       });
     });
@@ -427,8 +435,9 @@ export class Data {
    * @throws {CacheError} when a primary would reject one of them
    */
   checkArguments(namespace: string, command: Described, words: Args): void {
-    const { slots, imports, databases } = this.options;
-    if (imports.relays(namespace)) return;
+    const { slots, facts } = this.options;
+    const { isRelayed: isElsewhere, config } = facts.of(namespace);
+    if (isElsewhere) return;
     for (const key of keysOf(command, words)) demand(keyProblem(slots.stored(namespace, key)));
     if (
       command.writes !== true ||
@@ -436,7 +445,7 @@ export class Data {
     ) {
       return;
     }
-    const { maxItemBytes } = databases.configOf(namespace);
+    const { maxItemBytes } = config;
     let keys: Set<Uint8Array> | undefined;
     const isValue = (word: Uint8Array): boolean => {
       keys ??= new Set(keysOf(command, words));
@@ -453,6 +462,43 @@ export class Data {
     const text = `an item with an argument of ${long.length} bytes exceeds ${most} bytes`;
     throw new CacheError("ITEM_TOO_LARGE", text);
   }
+}
+
+type Routing = {
+  readonly past?: ReadYourWrites | undefined;
+  readonly caller?: Caller | undefined;
+  readonly queue?: RequestQueue | undefined;
+  readonly started?: DirectCall | undefined;
+};
+
+function isRelayed({ isImporter }: DataClient, facts: Facts): boolean {
+  return isImporter !== true && facts.isRelayed;
+}
+
+function encodedReply(bytes: Uint8Array): Reply {
+  return { kind: "encoded", bytes };
+}
+
+function requestOf(
+  client: DataClient,
+  key: Uint8Array,
+  { isRead, turn, isForCopies }: StepHow,
+  call: LocalCall,
+): StepRequest {
+  return {
+    kind: "step",
+    namespace: client.namespace,
+    key,
+    call,
+    isRead,
+    // An imported value that a failover loses would bring back the value from before it.
+    writeConcern: client.isImporter ? "insync" : undefined,
+    // A read can be retried without one.
+    identity: isRead ? undefined : turn?.identity,
+    readMode: isForCopies === true ? client.readMode : "linearizable",
+    waitMs: turn?.waitMs ?? 0,
+    waitedMs: turn?.waitedMs ?? 0,
+  };
 }
 
 type SendStep = (key: Uint8Array, work: StepCall["work"]) => MaybeAsync<StepAnswer>;

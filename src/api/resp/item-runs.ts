@@ -1,7 +1,8 @@
 // Schedules one connection's data commands. Commands on the same slot take effect in order, on
-// whichever node the slot is; all others run concurrently.
+// whichever node the slot is; all others run concurrently. Hot path: bench:mix.
 
 import { emptyBytes } from "../../base/bytes.js";
+import type { DataRequest } from "../../model/data-request.js";
 import type { Slot } from "../../model/ids.js";
 import type { Logger } from "../../ports/logger.js";
 import { type ItemCommand, keysOf } from "../../redis/commands/command.js";
@@ -10,12 +11,22 @@ import type { Reply } from "../../resp/reply.js";
 import { failureReply } from "./admission.js";
 import { BusySlots } from "./busy-slots.js";
 import type { Client, Command } from "./client.js";
-import { slotsAtOnce } from "./data.js";
+import { commandsOf, type StepAnswer, slotsAtOnce } from "./data.js";
 import { andThen, type MaybeAsync } from "./maybe-async.js";
+import type { Facts } from "./namespace-facts.js";
 import { plainReply, plainRequest } from "./plain.js";
 import { knowsOwnChanges } from "./push/tracking.js";
 import type { Due } from "./replies-due.js";
-import { type Pipelined, type PipelineHost, pipelinedMax, runInOrder } from "./slot-pipeline.js";
+import {
+  joinedBytesMax,
+  joinedMax,
+  mayJoin,
+  type Pipelined,
+  type PipelineHost,
+  pipelinedMax,
+  refusalsOfOne,
+  runInOrder,
+} from "./slot-pipeline.js";
 
 /** The replies of the connection. */
 export type Replies = {
@@ -37,6 +48,8 @@ export type Replies = {
   readonly destroy: () => void;
   /** Lets the connection go on. */
   readonly wake: () => void;
+  /** Whether further requests have arrived behind the present one. */
+  readonly hasMore: () => boolean;
 };
 
 /** Commands that change the database or the protocol, which a request of several turns reads. */
@@ -48,6 +61,12 @@ export class ItemRuns {
   readonly #busy = new BusySlots();
   /** Commands for other nodes that begin when reading pauses, so that they can travel together. */
   #gathered: Map<Slot, Pipelined[]> | undefined;
+  /** Consecutive writes to collections of one local slot, which become one step, and their bytes. */
+  #joined: Pipelined[] | undefined;
+  #joinedBytes = 0;
+  /** The slot of the last command, and how many commands before it had the same one. */
+  #lastSlot: Slot | undefined;
+  #repeats = 0;
   /** Slots that have commands with a place for their reply that have yet to begin. */
   #pipelines = 0;
   /** Pipelines that wait until the client has taken replies. */
@@ -71,48 +90,113 @@ export class ItemRuns {
 
   /** Runs a command on items. False = earlier requests of its slots have to end first. */
   run(command: ItemCommand, words: Args): boolean {
-    const keys = keysOf(command, words);
-    const slots = keys.map(
-      this.#client.services.data.options.slots.slotsOf(this.#client.namespace),
-    );
-    const far = this.#slotToGather(slots);
-    if (far === undefined && slots.some((slot) => this.#gathered?.has(slot))) this.beginGathered();
-    const isWrite = command.writes === true;
-    if (this.#replies.isOrdered && slots.some((slot) => this.#busy.holdsUp(slot, isWrite)))
+    const facts = this.#facts();
+    const slots: Slot[] = [];
+    for (const key of keysOf(command, words)) slots.push(facts.slotOf(key));
+    const slot = onlySlot(slots);
+    this.#repeats = slot === this.#lastSlot ? this.#repeats + 1 : 0;
+    this.#lastSlot = slot;
+    const joins = slot !== undefined && this.#repeats > 1 && this.#mayJoin(command, slot, facts);
+    if (!joins) this.#beginJoined();
+    const far = joins || slot === undefined ? undefined : this.#slotToGather(slot, facts);
+    if (far === undefined && this.#isGathered(slots)) this.beginGathered();
+    if (this.#replies.isOrdered && this.#busy.holdsUpAny(slots, command.writes === true)) {
       return false;
-    if (far === undefined) {
-      this.#start(command, words, slots);
-      return true;
     }
+    if (joins) this.#join({ command, words, slots, due: this.#replies.open() });
+    else if (far === undefined) this.#start(command, words, slots);
+    else this.#gather(far, command, words, slots);
+    return true;
+  }
+
+  #facts(): Facts {
+    return this.#client.services.data.options.facts.of(this.#client.namespace);
+  }
+
+  #isGathered(slots: readonly Slot[]): boolean {
+    const gathered = this.#gathered;
+    if (gathered !== undefined) for (const slot of slots) if (gathered.has(slot)) return true;
+    return false;
+  }
+
+  #mayJoin(command: ItemCommand, slot: Slot, facts: Facts): boolean {
+    if (!mayJoin(command, facts) || !this.#replies.isOrdered) return false;
+    if (this.#client.tracker !== undefined || this.#client.isImporter) return false;
+    if (this.#joined !== undefined) return true;
+    const { direct, primaryOf } = this.#client.services.data.options;
+    if (!this.#replies.hasMore() || !direct.leads(slot)) return false;
+    // They must be served between two commands.
+    return primaryOf(slot)?.hasBlockedClients === false;
+  }
+
+  #join(one: Pipelined): void {
+    this.#joined ??= [];
+    this.#joinedBytes += one.due.bytes;
+    if (this.#joined.push(one) === joinedMax || this.#joinedBytes > joinedBytesMax) {
+      this.#beginJoined();
+    }
+  }
+
+  /** Most of a small write's cost is that of its step and record, which these commands share. */
+  #beginJoined(): void {
+    const all = this.#joined;
+    const first = all?.[0];
+    const slot = first?.slots[0];
+    if (all === undefined || first === undefined || slot === undefined) return;
+    this.#joined = undefined;
+    this.#joinedBytes = 0;
+    const { data } = this.#client.services;
+    const finish = (answer: StepAnswer): void => {
+      if ("kind" in answer && refusalsOfOne.has(answer.code)) this.#beginPipeline(slot, all);
+      else {
+        all.forEach(({ due }, at) => {
+          this.#replies.complete(due, "kind" in answer ? answer : (answer.replies[at] ?? null));
+        });
+      }
+    };
+    const key = keysOf(first.command, first.words)[0] ?? emptyBytes;
+    const how = { work: commandsOf(all.map(({ words }) => words)), isRead: false };
+    const before = data.options.writesInWait();
+    let answer: MaybeAsync<StepAnswer>;
+    try {
+      answer = data.step(this.#client, key, how);
+    } catch (error) {
+      this.#abandon(error);
+      return;
+    }
+    if (!(answer instanceof Promise)) finish(answer);
+    else if (this.#isApplied(first.slots, before)) answer.then(finish).catch(this.#abandon);
+    else this.#hold(slot, answer.then(finish));
+  }
+
+  #gather(far: Slot, command: ItemCommand, words: Args, slots: readonly Slot[]): void {
     this.#gathered ??= new Map();
     const pipeline = this.#gathered.get(far) ?? [];
     this.#gathered.set(far, pipeline);
     pipeline.push({ command, words, slots, due: this.#replies.open() });
     if (pipeline.length === pipelinedMax) this.beginGathered();
-    return true;
   }
 
-  /** The slot of all these keys, if their command is to travel with others of that slot. */
-  #slotToGather(slots: readonly Slot[]): Slot | undefined {
-    const [first] = slots;
-    if (first === undefined || this.#client.kind !== "proxy" || !this.#replies.isOrdered)
+  /** The slot, if its command is to travel with others of that slot. */
+  #slotToGather(slot: Slot, { isUnused, isRelayed }: Facts): Slot | undefined {
+    const client = this.#client;
+    const isHere = client.services.data.options.direct.leads(slot);
+    if (isHere && this.#gathered?.has(slot) !== true) return undefined;
+    if (client.kind !== "proxy" || !this.#replies.isOrdered || isUnused || isRelayed)
       return undefined;
-    const { servesHere, imports } = this.#client.services.data.options;
-    if (this.#gathered?.has(first) !== true && servesHere(first)) return undefined;
     // What a client keeps is noted command by command, as they begin.
-    if (this.#client.tracker !== undefined || this.#client.isImporter) return undefined;
-    if (this.#opensDatabase() || imports.relays(this.#client.namespace)) return undefined;
-    return slots.every((slot) => slot === first) ? first : undefined;
+    return client.tracker !== undefined || client.isImporter ? undefined : slot;
   }
 
   /** Call it when reading pauses, and before any other kind of command. */
   beginGathered(): void {
+    this.#beginJoined();
     const gathered = this.#gathered;
     if (gathered === undefined) return;
     this.#gathered = undefined;
     for (const [slot, pipeline] of gathered) {
-      const hasWrite = pipeline.some(({ command }) => command.writes === true);
-      if (hasWrite && pipeline.length > 1) this.#beginPipeline(slot, pipeline);
+      if (pipeline.length > 1 && pipeline.some(({ command }) => command.writes === true))
+        this.#beginPipeline(slot, pipeline);
       else for (const one of pipeline) this.#start(one.command, one.words, one.slots, one.due);
     }
   }
@@ -126,20 +210,25 @@ export class ItemRuns {
       roomFor: (due) => this.#roomFor(due),
       isGone: this.#replies.isGone,
     };
+    this.#hold(slot, runInOrder(pipeline, host));
+  }
+
+  /** Lets later commands on the slot wait until these have their replies. */
+  #hold(slot: Slot, commands: Promise<void>): void {
     this.#busy.add(slot, true, 1);
     this.#pipelines++;
-    runInOrder(pipeline, host)
-      .catch((error: unknown) => {
-        // Nobody can tell which of its commands have run.
-        failureReply(error, this.#client.lastCommand, this.#replies.logger);
-        this.#replies.destroy();
-      })
-      .finally(() => {
-        this.#busy.add(slot, true, -1);
-        this.#pipelines--;
-        this.#replies.wake();
-      });
+    commands.catch(this.#abandon).finally(() => {
+      this.#busy.add(slot, true, -1);
+      this.#pipelines--;
+      this.#replies.wake();
+    });
   }
+
+  /** After an internal error, nobody can tell which commands have run. */
+  readonly #abandon = (error: unknown): void => {
+    failureReply(error, this.#client.lastCommand, this.#replies.logger);
+    this.#replies.destroy();
+  };
 
   /** Resolves once the client has taken enough replies for this command to begin, or is gone. */
   #roomFor(due: Due): Promise<void> | undefined {
@@ -171,16 +260,12 @@ export class ItemRuns {
     due?: Due,
     ended?: () => void,
   ): void {
-    const { servesHere, writesInWait, imports } = this.#client.services.data.options;
-    // A request of many slots takes several turns, even if all of them are here, and so does the
-    // first one of a database, and one that the old server of an import answers.
-    const isRelayed = imports.relays(this.#client.namespace);
-    const isLong = slots.length > slotsAtOnce || this.#opensDatabase() || isRelayed;
-    const wasHere = slots.every(servesHere);
-    const before = writesInWait();
+    const facts = this.#facts();
+    const before = this.#client.services.data.options.writesInWait();
+    const wasHere = this.#leadsAll(slots);
     let reply: MaybeAsync<Reply>;
     try {
-      reply = this.#execute(command, words, isRelayed);
+      reply = this.#execute(command, words, facts);
     } catch (error) {
       reply = failureReply(error, command.name, this.#replies.logger);
     }
@@ -191,10 +276,37 @@ export class ItemRuns {
       ended?.();
       return;
     }
-    // A local command has taken effect and waits only for replicas, so later ones may start. That
-    // is not so for a write that waits for eviction, a long operation, or a read in several parts.
-    const isApplied = wasHere && !isLong && writesInWait() === before && command.isLong !== true;
-    const held = isApplied && slots.every(servesHere) ? [] : slots;
+    // A request of many slots takes several turns, even if all of them are here, and so does the
+    // first one of a database, one that the old server of an import answers, and a read in parts.
+    const isLong = slots.length > slotsAtOnce || facts.isUnused || facts.isRelayed;
+    const isApplied =
+      wasHere && !isLong && command.isLong !== true && this.#isApplied(slots, before);
+    this.#awaitReply(reply, command, isApplied ? [] : slots, due, ended);
+  }
+
+  #leadsAll(slots: readonly Slot[]): boolean {
+    const { direct } = this.#client.services.data.options;
+    for (const slot of slots) if (!direct.leads(slot)) return false;
+    return true;
+  }
+
+  /**
+   * Whether a local command has taken effect and waits only for replicas, so that later ones may
+   * start. That is not so for a write that waits for a lease, for eviction or for a long operation.
+   */
+  #isApplied(slots: readonly Slot[], writesInWaitBefore: number): boolean {
+    const { primaryOf, writesInWait } = this.#client.services.data.options;
+    if (writesInWait() !== writesInWaitBefore) return false;
+    return slots.every((slot) => primaryOf(slot)?.mayServe() === true);
+  }
+
+  #awaitReply(
+    reply: Promise<Reply>,
+    command: ItemCommand,
+    held: readonly Slot[],
+    due: Due | undefined,
+    ended: (() => void) | undefined,
+  ): void {
     const isWrite = command.writes === true;
     for (const slot of held) this.#busy.add(slot, isWrite, 1);
     const free = (): void => {
@@ -204,26 +316,26 @@ export class ItemRuns {
     this.#replies.await(reply, free, due);
   }
 
-  /** Whether the next item is the first one of its database, whose namespace is made for it. */
-  #opensDatabase(): boolean {
-    return (
-      this.#client.database > 0 && this.#client.services.databases.isUnused(this.#client.namespace)
-    );
-  }
-
   /** Runs a command as a native request if there is one, and otherwise as a step. */
-  #execute(command: ItemCommand, words: Args, isRelayed: boolean): MaybeAsync<Reply> {
+  #execute(command: ItemCommand, words: Args, facts: Facts): MaybeAsync<Reply> {
     const client = this.#client;
-    const { tracker, namespace } = client;
-    const { data, databases } = client.services;
+    const { tracker } = client;
     const isWrite = command.writes === true;
     // Only a step reports what client-side caches and keyspace notifications need.
     const isKept = tracker !== undefined && (!isWrite || knowsOwnChanges(tracker));
-    const needsStep = isKept || isRelayed || client.isImporter;
+    const needsStep = isKept || facts.isRelayed || client.isImporter;
     const request = needsStep ? undefined : plainRequest(command.name, words, client);
-    if (request === undefined || (isWrite && databases.announcesCommands(namespace))) {
-      return data.run(client, command, words);
+    if (request === undefined || (isWrite && facts.isAnnounced)) {
+      return client.services.data.run(client, command, words);
     }
+    return this.#executeNative(command, words, request);
+  }
+
+  #executeNative(command: ItemCommand, words: Args, request: DataRequest): MaybeAsync<Reply> {
+    const client = this.#client;
+    const { tracker, namespace } = client;
+    const { data } = client.services;
+    const isWrite = command.writes === true;
     const key = words[1] ?? emptyBytes;
     const isForCopies = request.kind === "get" && request.readMode !== "linearizable";
     const moved = data.redirection(client, key, isForCopies);
@@ -237,4 +349,9 @@ export class ItemRuns {
       return reply;
     });
   }
+}
+
+function onlySlot(slots: readonly Slot[]): Slot | undefined {
+  for (const slot of slots) if (slot !== slots[0]) return undefined;
+  return slots[0];
 }

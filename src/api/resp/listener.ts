@@ -43,6 +43,7 @@ import { direct } from "./direct-socket.js";
 import { RespFastPath } from "./fast-path.js";
 import { Keyspace } from "./keyspace.js";
 import type { MaybeAsync } from "./maybe-async.js";
+import { NamespaceFacts } from "./namespace-facts.js";
 import { awaitedKeys, NodeInfo } from "./node-info.js";
 import { type PeerRequest, Peers, type Published } from "./peers.js";
 import { ChangeFeed } from "./push/change-feed.js";
@@ -304,17 +305,18 @@ export class RedisListener {
       cache,
       databases,
       imports,
-      leaseMs: () => node.state.settings.leaseMs,
+      facts: new NamespaceFacts({ state: () => node.state, databases, imports, slots }),
+      direct: this.#options.plain,
       processName: `wait-${bootId}`,
       slots,
       tracking,
       publish: (published) => pubsub.send([published]),
       addressOf: (id) => peers.addressOf(id),
       writesInWait: () => node.writesInWait,
-      servesHere: (slot) => {
+      primaryOf: (slot) => {
         const { shards, slotTable } = map();
         const shard = shards[slotTable[slot] ?? -1];
-        return shard?.primary?.node === self && node.shard(shard.id)?.mayServe() === true;
+        return shard?.primary?.node === self ? node.shard(shard.id) : undefined;
       },
     });
     const keyspace = new Keyspace({ node, keys, clock, databases, invalidations, statistics });

@@ -30,10 +30,9 @@ export class ScriptPipeline {
 export function mayQueue(client: Client, command: Command, words: Args): boolean {
   if (command.name !== "exec" && !isScript(command)) return false;
   const { namespace, tracker, transaction, services } = client;
-  const { slots, imports } = services.data.options;
-  if (tracker !== undefined || imports.phaseOf(namespace) !== undefined) return false;
-  if (client.database > 0 && services.databases.isUnused(namespace)) return false;
-  const isOneSlot = slots.homeOf(namespace) !== undefined;
+  const { isImported, isUnused, tag, slotOf } = services.data.options.facts.of(namespace);
+  if (tracker !== undefined || isImported || isUnused) return false;
+  const isOneSlot = tag !== undefined;
   if (command.name === "exec") {
     if (transaction === undefined || client.watched.length > 0) return false;
     return (
@@ -45,7 +44,7 @@ export function mayQueue(client: Client, command: Command, words: Args): boolean
   // A script without keys finds its slot by a first attempt.
   const keys = keysOf(command, words);
   if (!keys[0]?.length) return false;
-  return keys.length === 1 || new Set(keys.map(slots.slotsOf(namespace))).size === 1;
+  return keys.length === 1 || new Set(keys.map(slotOf)).size === 1;
 }
 
 function isOneSlotCommand({ command, words }: Queued): boolean {

@@ -5,11 +5,12 @@
 import { emptyBytes } from "../../base/bytes.js";
 import type { ErrorCode } from "../../model/cache-error.js";
 import type { Slot } from "../../model/ids.js";
-import { type ItemCommand, keysOf } from "../../redis/commands/command.js";
+import { type CommandGroup, type ItemCommand, keysOf } from "../../redis/commands/command.js";
 import { mayShareStep } from "../../redis/pipeline-step.js";
 import type { Args } from "../../redis/types/args.js";
 import type { Reply } from "../../resp/reply.js";
 import type { Client } from "./client.js";
+import type { Facts } from "./namespace-facts.js";
 import type { Due } from "./replies-due.js";
 
 /** A command that has a place for its reply, and has not begun. */
@@ -42,7 +43,7 @@ const stepBytesMax = 256 * 1024;
 const pipelinesSince = 3;
 
 /** Refusals that one command of a step may have caused. The step has had no effect. */
-const refusalsOfOne: ReadonlySet<ErrorCode | undefined> = new Set([
+export const refusalsOfOne: ReadonlySet<ErrorCode | undefined> = new Set([
   "INVALID_ARGUMENT",
   "KEY_TOO_LARGE",
   "ITEM_TOO_LARGE",
@@ -50,6 +51,32 @@ const refusalsOfOne: ReadonlySet<ErrorCode | undefined> = new Set([
   "ORIGIN_BUSY",
   "NOT_ENOUGH_REPLICAS",
 ] as const);
+
+/** Commands on a local slot that become one step, and their bytes. */
+export const joinedMax = 64;
+export const joinedBytesMax = 64 * 1024;
+
+const collectionGroups: ReadonlySet<CommandGroup> = new Set([
+  "hash",
+  "set",
+  "list",
+  "sorted-set",
+  "stream",
+  "geo",
+  "bitmap",
+  "hyperloglog",
+]);
+
+/**
+ * Whether a command on a local slot may share a step with its neighbours. A record has only the
+ * last change of a key, so commands that invalidate keys may not, and neither may any where an
+ * overwrite has another write concern than a first write.
+ */
+export function mayJoin({ writes, waitMs, group }: ItemCommand, facts: Facts): boolean {
+  if (writes !== true || waitMs !== undefined || !collectionGroups.has(group)) return false;
+  const { isAnnounced, isImported, isUnused, config } = facts;
+  return !isAnnounced && !isImported && !isUnused && config.writeConcern !== "coherent";
+}
 
 function isWrite({ command }: Pipelined): boolean {
   return command.writes === true;

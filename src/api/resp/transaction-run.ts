@@ -68,6 +68,50 @@ export function runTransaction(
     const denied = denialOf(client, namespace, command, words);
     if (denied !== undefined) return denied;
   }
+  const key = watched.length === 0 ? keyOfOnlyStep(client, queued) : undefined;
+  return key === undefined ? runStages(client, queued, watched) : runOnlyStep(client, key, queued);
+}
+
+/** The first key of a transaction of data commands on one slot, which needs no plan. */
+function keyOfOnlyStep(client: Client, queued: readonly Queued[]): Uint8Array | undefined {
+  const { slotOf } = client.services.data.options.facts.of(client.namespace);
+  let first: Uint8Array | undefined;
+  let slot: Slot | undefined;
+  for (const { command, words, namespace } of queued) {
+    if (isClientCommand(command) || namespace !== client.namespace) return undefined;
+    const keys = keysOf(command, words);
+    first ??= keys[0];
+    if (keys.length === 0) return undefined;
+    for (const key of keys) {
+      const own = slotOf(key);
+      slot ??= own;
+      if (own !== slot) return undefined;
+    }
+  }
+  return first;
+}
+
+function runOnlyStep(
+  client: Client,
+  key: Uint8Array,
+  queued: readonly Queued[],
+): MaybeAsync<Reply> {
+  const { data } = client.services;
+  const work = commandsOf(queued.map(({ words }) => words));
+  const isRead = queued.every(({ command }) => command.writes !== true);
+  const how = { work, isRead, keeps: data.keepsNext(client), isForCopies: false, turn: undefined };
+  return andThen(data.step(client, key, how), repliesOrError);
+}
+
+function repliesOrError(answer: StepAnswer): Reply {
+  return "kind" in answer ? answer : answer.replies;
+}
+
+function runStages(
+  client: Client,
+  queued: readonly Queued[],
+  watched: readonly WatchedKey[],
+): MaybeAsync<Reply> {
   const { stages, replies } = planTransaction(client, queued);
   const rejection = slotRejection(client, queued, stages, watched);
   if (rejection !== undefined) return rejection;

@@ -7,11 +7,13 @@ import type { ControlState } from "./control-state.js";
 import { isEligible, type Registry } from "./registry.js";
 
 const maps = new WeakMap<readonly Shard[], ShardMap>();
+/** Every request asks several times, and a WeakMap is slow. */
+let last: ShardMap | undefined;
 
 /** The state's shard map; the same object as long as neither shards nor nodes changed. */
 export function shardMapOf(state: ControlState): ShardMap {
-  const cached = maps.get(state.shards);
-  if (cached?.mapVersion === state.mapVersion) return cached;
+  if (last?.shards !== state.shards) last = maps.get(state.shards);
+  if (last?.mapVersion === state.mapVersion) return last;
   const map: ShardMap = {
     mapVersion: state.mapVersion,
     shards: state.shards,
@@ -19,6 +21,7 @@ export function shardMapOf(state: ControlState): ShardMap {
     slotTable: slotTableOf(state.shards),
   };
   maps.set(state.shards, map);
+  last = map;
   return map;
 }
 

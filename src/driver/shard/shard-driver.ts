@@ -225,6 +225,11 @@ export class ShardDriver {
     return this.#configs.loggedTo;
   }
 
+  /** Whether any client is blocked on one of its keys. */
+  get hasBlockedClients(): boolean {
+    return this.#waits.isAwaited;
+  }
+
   get heldReplies(): number {
     return this.#answers.held;
   }

@@ -29,6 +29,7 @@ const remove = count((items, key) => items.invalidate(key));
 
 /** Whether the options let the new expiry replace the old one. */
 function mayExpire(options: ReadonlySet<string>, ms: number, present: number): boolean {
+  if (options.size === 0) return true;
   const isEndless = present === Number.POSITIVE_INFINITY;
   if (options.has("NX")) return isEndless;
   if (options.has("XX") && isEndless) return false;
@@ -36,8 +37,11 @@ function mayExpire(options: ReadonlySet<string>, ms: number, present: number): b
   return !options.has("LT") || ms < present;
 }
 
+const noOptions: ReadonlySet<string> = new Set();
+
 /** @throws {CommandError} when they are unknown or exclude each other */
 function expireOptions(words: Args): ReadonlySet<string> {
+  if (words.length === 3) return noOptions;
   const options = new Set(words.slice(3).map(upper));
   const wrong = words.slice(3).find((one) => !["NX", "XX", "GT", "LT"].includes(upper(one)));
   if (wrong !== undefined) throw new CommandError(`ERR Unsupported option ${textOf(wrong)}`);
@@ -51,10 +55,10 @@ function expireOptions(words: Args): ReadonlySet<string> {
 }
 
 function expire(unitMs: 1 | 1000, isDate: boolean) {
+  const command = `${unitMs === 1 ? "p" : ""}expire${isDate ? "at" : ""}`;
   return (items: Items, words: Args): Reply => {
-    const [name = none, key = none, time] = words;
+    const [, key = none, time] = words;
     const options = expireOptions(words);
-    const command = textOf(name).toLowerCase();
     const ms = lifetimeOf(time, { unitMs, isDate, command, wall: items.wall });
     const present = items.ttlOf(key);
     if (present === undefined || !mayExpire(options, ms, present)) return 0;

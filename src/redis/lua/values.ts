@@ -5,6 +5,7 @@ import { errorReply, type Reply } from "../../resp/reply.js";
 import { doubleText, type RespVersion } from "../../resp/reply-writer.js";
 import type { Args } from "../types/args.js";
 import { type LuaState, lua, makeRoom } from "./interpreter.js";
+import type { Table } from "./tuning.js";
 
 /** Tables in tables, at most. */
 const depthMax = 32;
@@ -16,8 +17,8 @@ export function textAt(state: LuaState, index: number): string {
 
 export function pushTable(state: LuaState, words: Args): void {
   lua.lua_newtable(state);
-  for (const [at, word] of words.entries()) {
-    lua.lua_pushstring(state, word);
+  for (let at = 0; at < words.length; at++) {
+    lua.lua_pushstring(state, words[at] as Uint8Array);
     lua.lua_rawseti(state, -2, at + 1);
   }
 }
@@ -117,8 +118,8 @@ function flattened(entries: readonly (readonly [Reply, Reply])[]): Reply[] {
 
 function pushList(state: LuaState, items: readonly Reply[], mode: ScriptMode): void {
   lua.lua_newtable(state);
-  for (const [at, item] of items.entries()) {
-    pushReply(state, item, mode);
+  for (let at = 0; at < items.length; at++) {
+    pushReply(state, items[at] ?? null, mode);
     lua.lua_rawseti(state, -2, at + 1);
   }
 }
@@ -140,7 +141,10 @@ export function replyAt(state: LuaState, index: number, mode: ScriptMode, depth 
     case lua.LUA_TTABLE: {
       const at = index < 0 ? lua.lua_gettop(state) + 1 + index : index;
       if (depth > depthMax) return errorReply("ERR reached lua stack limit");
-      return taggedAt(state, at, mode, depth) ?? listAt(state, at, mode, depth);
+      const { isList } = lua.lua_topointer(state, at) as Table;
+      return (
+        (isList ? undefined : taggedAt(state, at, mode, depth)) ?? listAt(state, at, mode, depth)
+      );
     }
     default:
       return null;

@@ -1,0 +1,93 @@
+// What every command needs to know of its namespace, computed once for each state of the cluster.
+// Hot path: bench:mix.
+
+import { type ControlState, readModeOf } from "../../control/state/control-state.js";
+import type { ClusterVersion } from "../../model/cluster-version.js";
+import { limits } from "../../model/limits.js";
+import type { NamespaceConfig } from "../../model/namespace-config.js";
+import type { SlotOf } from "../../redis/commands/command.js";
+import { announcesCommands } from "../../redis/key-events.js";
+import type { ImportGate } from "../../service/import/import-gate.js";
+import type { OneSlots } from "../../service/one-slots.js";
+import type { Databases } from "./databases.js";
+
+export type Facts = {
+  readonly name: string;
+  readonly config: NamespaceConfig;
+  readonly clusterVersion: ClusterVersion;
+  readonly slotOf: SlotOf;
+  /** The hash tag before the keys of a single-slot namespace. */
+  readonly tag: Uint8Array | undefined;
+  /** Whether the source server of an import runs its commands. */
+  readonly isRelayed: boolean;
+  readonly isImported: boolean;
+  /** Whether it belongs to a database that has had no item, so that it does not exist yet. */
+  readonly isUnused: boolean;
+  /** Whether its writes cause keyspace notifications. */
+  readonly isAnnounced: boolean;
+  /** Whether replicas may serve its reads. */
+  readonly isReadNearby: boolean;
+  /** Milliseconds for its scripts if they cannot move to the background; 0 = the usual limits. */
+  readonly longScriptMs: number;
+};
+
+export type NamespaceFactsOptions = {
+  readonly state: () => ControlState;
+  readonly databases: Pick<Databases, "configOf" | "isUnused">;
+  readonly imports: Pick<ImportGate, "phaseOf" | "relays">;
+  readonly slots: OneSlots;
+};
+
+/** Milliseconds of the longest script: its request must still be answered in time. */
+const longScriptMsMax = limits.defaultDeadlineMs / 2;
+
+export class NamespaceFacts {
+  readonly #options: NamespaceFactsOptions;
+  readonly #known = new Map<string, Facts>();
+  #state: ControlState | undefined;
+  #last: Facts | undefined;
+
+  constructor(options: NamespaceFactsOptions) {
+    this.#options = options;
+  }
+
+  /** Valid until the end of the current turn. */
+  of(name: string): Facts {
+    const state = this.#options.state();
+    return state === this.#state && this.#last?.name === name
+      ? this.#last
+      : this.#find(name, state);
+  }
+
+  #find(name: string, state: ControlState): Facts {
+    if (state !== this.#state) this.#known.clear();
+    this.#state = state;
+    this.#last = this.#known.get(name) ?? this.#compute(name, state);
+    // Clients of the HTTP API may name anything.
+    if (state.namespaces.has(name)) this.#known.set(name, this.#last);
+    return this.#last;
+  }
+
+  #compute(name: string, { namespaces, clusterVersion, settings }: ControlState): Facts {
+    const { databases, imports, slots } = this.#options;
+    const record = namespaces.get(name);
+    const config = databases.configOf(name);
+    const tag = slots.homeOf(name)?.tag;
+    // Job queues move a thousand jobs in one script, and are stuck for good if it is refused. So
+    // their databases get all the time that a node can stand still without losing its lease.
+    const longMs = Math.min(longScriptMsMax, Math.floor(settings.leaseMs / 2));
+    return {
+      name,
+      config,
+      clusterVersion,
+      slotOf: slots.slotsOf(name),
+      tag,
+      isRelayed: imports.relays(name),
+      isImported: imports.phaseOf(name) !== undefined,
+      isUnused: databases.isUnused(name),
+      isAnnounced: announcesCommands(config.keyspaceEvents),
+      isReadNearby: record !== undefined && readModeOf(record) !== "linearizable",
+      longScriptMs: tag === undefined ? 0 : longMs,
+    };
+  }
+}
