@@ -128,7 +128,13 @@ describe("at a node that forwards", () => {
       ["LPOP", `pair:${at}`],
     ]).flat();
     const replies = pipelined(other.client(), lines);
-    await eventually(() => expect(requests.total).toBeGreaterThan(50));
+    await eventually(() => {
+      // On a slow machine, this node has been given some primaries by now.
+      const { shards, slotTable } = other.running.node.map();
+      const owners = times(100, (at) => shards[slotTable[slotOf(utf8(`pair:${at}`))] ?? 0]);
+      const remote = owners.filter((shard) => shard?.primary?.node !== "n2").length;
+      expect(requests.total).toBeGreaterThan(remote / 2);
+    });
     holding.mockRestore();
     for (const [question, done] of held) call(question, done);
     expect(await replies).toEqual(times(100, () => ["1", "v"]).flat());
