@@ -26,6 +26,7 @@ const longFiles = {
     "test/import/**/*.test.ts",
     "test/deployment/releases.test.ts",
     "test/queues/**/*.test.ts",
+    "test/link/link-worker.test.ts",
     "test/server/{documented-fields,local-cluster,processes,reload}.test.ts",
     "test/redis/{like-redis,large-steps}.test.ts",
     "test/sdk/{reconnect,unreachable-addresses}.test.ts",
@@ -34,7 +35,7 @@ const longFiles = {
     "test/compat/stores.test.ts",
     "test/console/{keys,page}.test.ts",
     "test/docs/{examples,guides}.test.ts",
-    "test/origin/{behind,check,follow,purge,restart,situations,tables}.test.ts",
+    "test/origin/{behind,check,follow,purge,regions,restart,situations,tables}.test.ts",
     "test/adapters/{next-invalidation,query-cache,query-differential,query-writes}.test.ts",
   ],
   computing: [

@@ -106,10 +106,23 @@ export class Database implements AsyncDisposable {
     return snapshotOf(rows[0]?.text ?? "0:0:");
   }
 
-  /** The end of the primary's log. */
+  /** The end of the primary's log, or the position that a standby has replayed. */
   async logEnd(): Promise<LogPosition> {
-    const rows = await this.rows<{ at: string }>("SELECT pg_current_wal_lsn()::text AS at");
+    const rows = await this.rows<{ at: string }>(`SELECT CASE WHEN pg_is_in_recovery()
+      THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_lsn() END::text AS at`);
     return logPosition(rows[0]?.at ?? "0/0");
+  }
+
+  /**
+   * Identifies a standby's present run; undefined on a primary. Crash recovery keeps the start
+   * time, but resets the statistics.
+   */
+  async standbyRun(): Promise<string | undefined> {
+    const [row] = await this.rows<{ run: string }>(
+      `SELECT concat_ws(' ', extract(epoch FROM pg_postmaster_start_time()),
+         extract(epoch FROM stats_reset)) AS run FROM pg_stat_bgwriter WHERE pg_is_in_recovery()`,
+    );
+    return row?.run;
   }
 
   /** How far a replica has replayed the log; undefined when it is no replica. */

@@ -54,6 +54,8 @@ export type QueryBoard = {
   readonly uncached: Readonly<Record<string, FollowedTable["changes"]>>;
   /** Whether the worker also waits for replicas. */
   readonly hasReplicas: boolean;
+  /** Whether the worker follows a standby, so that its heartbeat says nothing about the primary. */
+  readonly followsStandby?: boolean;
   /** By {@link tableName}. A string is the reason why that table cannot be tracked. */
   readonly tables: Readonly<Record<string, FollowedTable | string>>;
   readonly views: Readonly<Record<string, ViewParts>>;

@@ -74,7 +74,13 @@ export function dataNodeOf(node: NodeDriver): DataNode {
       const facts = transport.factsOf(other);
       return facts && (facts.process ?? "");
     },
-    origin: (namespace) => node.origin(namespace),
+    origin: (namespace) => {
+      const origin = node.origin(namespace);
+      const rate = node.state.namespaces.get(namespace)?.config.originRate ?? 0;
+      if (origin?.perSecond || rate === 0 || node.servingShards().length > 0) return origin;
+      // A node without primaries has no permits, but its clients need a limit for an outage too.
+      return { perSecond: rate / Math.max(1, node.state.nodes.size) };
+    },
     get copyReads() {
       return node.copyReads;
     },

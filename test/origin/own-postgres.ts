@@ -96,6 +96,20 @@ export class OwnPostgres implements AsyncDisposable {
     return own;
   }
 
+  /** Starts a streaming standby of this server. */
+  async standby(settings: Readonly<Record<string, string>> = {}): Promise<OwnPostgres> {
+    const folder = mkdtempSync(join(tmpdir(), "holdfast-postgres-"));
+    const user = runner();
+    if (user !== undefined) chownSync(folder, user.uid, user.gid);
+    const flags = ["-d", this.url, "-D", join(folder, "data"), "-R", "-c", "fast", "--no-sync"];
+    const options = { ...user, cwd: folder, stdio: "pipe" } as const;
+    execFileSync(join(this.#programs, "pg_basebackup"), flags, options);
+    const all = { hot_standby_feedback: "on", ...settings };
+    const own = new OwnPostgres(this.#programs, folder, await freePort(), all);
+    await own.begin();
+    return own;
+  }
+
   /** The URL of the database. */
   get url(): string {
     return `postgres://holdfast@127.0.0.1:${this.port}/postgres`;

@@ -83,6 +83,9 @@ function obstacleOf(values: readonly unknown[], given: Circumstances): string | 
   if (facts.isReplica && !board.hasReplicas) {
     return "it runs on a database replica, but the origin worker's configuration lists none";
   }
+  if (!facts.isReplica && board.followsStandby) {
+    return "it runs on the primary database, but the origin worker follows a standby";
+  }
   const moment = values.flat().find(isMoment);
   if (moment !== undefined) return `it compares with "${moment}"`;
   const obstacle = analysis.bypass ?? obstacleInCalls(analysis.calls, scope, "it");

@@ -47,6 +47,7 @@ type Description = {
   readonly relations: readonly Relation[];
   readonly writers: readonly string[];
   readonly settled: ReadonlySet<string>;
+  readonly isStandby: boolean;
 };
 
 /** Changes that were read before a column had tags must be invalidated before it is announced. */
@@ -128,7 +129,8 @@ export class QueryBoard {
       const names = catalogue.tables.map(({ schema, table }) => tableName(schema, table));
       const settled = new Set(await this.#settledOf(names));
       const [relations, writers] = [await relationsOf(database), await writersOf(database)];
-      this.#description = { catalogue, relations, writers, settled };
+      const isStandby = (await database.standbyRun()) !== undefined;
+      this.#description = { catalogue, relations, writers, settled, isStandby };
       this.#refreshAt = performance.now() + refreshMs;
       onWaiting("queries", rejectedWritesIn(catalogue));
     } catch (error) {
@@ -165,7 +167,8 @@ export class QueryBoard {
     return columns;
   }
 
-  #build({ catalogue, relations, writers, settled }: Description, feed: ChangeFeed): Board {
+  #build(description: Description, feed: ChangeFeed): Board {
+    const { catalogue, relations, writers, settled, isStandby } = description;
     const { unread, settings } = this.#parts;
     const tables: Record<string, FollowedTable | string> = {};
     const uncached: Record<string, FollowedTable["changes"]> = {};
@@ -183,8 +186,9 @@ export class QueryBoard {
       else tables[name] = settled.has(name) ? this.#entryOf(relation, picture, feed) : isNew;
     }
     const schemaVersion = hashOf([catalogue.text, views]);
-    const hasReplicas = settings.replicas.length > 0;
-    const fields = { schemaVersion, hasReplicas, tables, uncached, views, writers };
+    const hasReplicas = isStandby || settings.replicas.length > 0;
+    const standby = isStandby ? { followsStandby: true } : {};
+    const fields = { schemaVersion, hasReplicas, ...standby, tables, uncached, views, writers };
     return { id: hashOf(fields), ...fields };
   }
 

@@ -35,6 +35,9 @@ export type QueryHeartbeatParts = {
 /** Adapters of older releases know no heartbeat, and use the board until it expires. */
 export const boardTtlMs = 3000;
 const boardRenewalMs = 1500;
+/** Readers of a standby see only what it has replayed, however far the primary is ahead. */
+const visibleEndQuery = `SELECT pg_is_in_recovery() AS "isStandby", CASE WHEN pg_is_in_recovery()
+  THEN pg_last_wal_replay_lsn()::text ELSE (${walEndQuery}) END AS at`;
 const pollMs = 10;
 const flushAfterMs = 50;
 /** Overrides the namespace's settings, which are meant for results. */
@@ -86,10 +89,10 @@ export class QueryHeartbeat {
   /** Whether everything committed before this call was invalidated by the deadline. */
   async #catchUp(deadline: number): Promise<boolean> {
     const { database, invalidated, signal } = this.#parts;
-    const [row] = await database.rows<{ at: string }>(walEndQuery);
+    const [row] = await database.rows<{ at: string; isStandby: boolean }>(visibleEndQuery);
     if (row === undefined) return false;
     const end = logPosition(row.at);
-    let flushAt = performance.now() + flushAfterMs;
+    let flushAt = row.isStandby ? deadline : performance.now() + flushAfterMs;
     while (invalidated() < end) {
       if (performance.now() >= deadline) return false;
       if (performance.now() >= flushAt) {

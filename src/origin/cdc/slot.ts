@@ -51,6 +51,10 @@ const lookMs = 50;
 /** PostgreSQL's codes for a slot that has an owner, and for a name that is taken. */
 const inUse: ReadonlySet<unknown> = new Set(["55006", "42710"]);
 
+const waitingForPrimary =
+  "the standby is waiting for the primary to log its running transactions; " +
+  "if the primary is idle, run SELECT pg_log_standby_snapshot() there";
+
 /** The error for a failed command on a slot. */
 export function slotError(error: unknown): unknown {
   return inUse.has((error as { code?: unknown })?.code) ? taken(error) : error;
@@ -70,7 +74,11 @@ export async function openSlot(parts: SlotParts): Promise<OpenSlot> {
   const identified = await client.query<{ systemid: string; timeline: number; xlogpos: string }>(
     "IDENTIFY_SYSTEM",
   );
-  const { systemid: system = "", timeline = 0, xlogpos = "0/0" } = identified.rows[0] ?? {};
+  const { systemid = "", timeline = 0, xlogpos = "0/0" } = identified.rows[0] ?? {};
+  // A restarted standby may show older rows than its slot has confirmed, until it has replayed
+  // them again. Nothing would invalidate those, so each run has its own slots.
+  const run = await database.standbyRun();
+  const system = run === undefined ? systemid : `${systemid} ${run}`;
   const publication = await database.publication(settings.publication);
   const history = { system, timeline, cache: cacheId, mapping: settings.mapping, publication };
   const tables = await glanceAt(database, settings);
@@ -184,7 +192,9 @@ async function tellOfSlot(parts: SlotParts, name: string, signal: AbortSignal): 
   for (;;) {
     await delay(tellMs, undefined, { signal });
     const writer = await database.oldestWriter();
-    if (writer !== undefined && !signal.aborted) onWaiting(waitingFor(writer));
+    const isStandby = (await database.standbyRun()) !== undefined;
+    const reason = isStandby ? waitingForPrimary : writer && waitingFor(writer);
+    if (reason !== undefined && !signal.aborted) onWaiting(reason);
   }
 }
 

@@ -49,9 +49,12 @@ export async function logFindings(parts: TrialParts): Promise<OriginFinding[]> {
     const isLate = serverCode(error) === undefined && !client.connection.stream.destroyed;
     if (isLate) {
       await database.disconnect(client);
-      const problem =
-        "timed out creating a replication slot: PostgreSQL is waiting for open transactions";
-      findings.push(better(problem, "-- SELECT pid, xact_start, query FROM pg_stat_activity;"));
+      const [cause, cure] =
+        (await database.standbyRun()) === undefined
+          ? ["open transactions", "-- SELECT pid, xact_start, query FROM pg_stat_activity;"]
+          : ["the primary", "-- on the primary: SELECT pg_log_standby_snapshot();"];
+      const problem = `timed out creating a replication slot: PostgreSQL is waiting for ${cause}`;
+      findings.push(better(problem, cure));
     } else {
       const reason = databaseTrouble(error);
       const cure =

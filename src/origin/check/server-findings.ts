@@ -7,6 +7,7 @@ export type Server = {
   readonly version: number;
   readonly role: string;
   readonly is_replica: boolean;
+  readonly has_feedback: boolean;
   readonly wal_level: string;
   readonly may_replicate: boolean;
   readonly slots_max: number;
@@ -19,6 +20,7 @@ export type Server = {
 };
 
 export const versionMin = 130_000;
+const standbyVersionMin = 160_000;
 
 /** Parameters that switch logical decoding on where SQL may not. */
 const managedSettings = {
@@ -45,8 +47,13 @@ export function serverFindings(server: Server): OriginFinding[] {
   };
   const { managed } = server;
   if (server.version < versionMin) need("PostgreSQL is older than 13", "-- upgrade the server");
-  if (server.is_replica)
-    need("the database is a replica", "-- connect to the primary database instead");
+  if (server.is_replica && server.version < standbyVersionMin) {
+    const problem = "the database is a standby, and following one requires PostgreSQL 16 or later";
+    need(problem, "-- connect to the primary database instead");
+  } else if (server.is_replica && !server.has_feedback) {
+    const problem = "hot_standby_feedback is off, so a VACUUM on the primary can destroy the slot";
+    need(problem, "ALTER SYSTEM SET hot_standby_feedback = on; SELECT pg_reload_conf();");
+  }
   if (server.wal_level !== "logical") {
     const cure =
       managed === null
@@ -89,6 +96,7 @@ export async function serverOf(database: Database): Promise<Server> {
     SELECT current_setting('server_version_num')::int AS version,
       current_user AS role,
       pg_is_in_recovery() AS is_replica,
+      current_setting('hot_standby_feedback')::boolean AS has_feedback,
       current_setting('wal_level') AS wal_level,
       EXISTS (SELECT FROM pg_roles WHERE (rolname = current_user AND (rolsuper OR rolreplication))
         OR (rolname = 'rds_replication' AND pg_has_role(oid, 'MEMBER'))) AS may_replicate,
