@@ -48,6 +48,10 @@ export const guarantees: Readonly<Record<InvariantName, string>> = {
   I31: "a shard is not reset while an in-sync replica is reachable",
   I32: "a lock has one holder, and fencing tokens increase",
   I33: "rate limits admit no more than their maximum",
+  I49: "no old value is read in a linked region after its receipt",
+  I50: "linked clusters converge once their links are idle",
+  I51: "a link has no gap unless a shard has lost data",
+  I52: "links fall silent, and a partition delays only its own",
 };
 
 /** undefined if the name is that of an error or of the harness. */

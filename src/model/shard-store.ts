@@ -95,7 +95,12 @@ export type Evaluation =
       /**
        * The result of a step, and the greatest sequence that it has read; see {@link ReadResult}.
        */
-      readonly step?: { readonly result: Uint8Array; readonly reveals: Sequence };
+      readonly step?: {
+        readonly result: Uint8Array;
+        readonly reveals: Sequence;
+        /** Keys that it deleted and then wrote again. The record shows only the write. */
+        readonly recreated?: readonly Uint8Array[] | undefined;
+      };
     }
   | {
       /**

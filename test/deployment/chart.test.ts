@@ -8,6 +8,7 @@ import type { ConfigMap } from "kubernetes-types/core/v1.js";
 import type { NetworkPolicy } from "kubernetes-types/networking/v1.js";
 import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
+import { linkSettings } from "../../src/link/link-options.js";
 import { parseFlags } from "../../src/server/config/flags.js";
 import { type NodeConfig, nodeFlags, readNodeConfig } from "../../src/server/config/node-config.js";
 import { home } from "../house/scratch.js";
@@ -56,6 +57,17 @@ describe.skipIf(!hasHelm)("the chart (needs helm in PATH or HELM_BIN)", () => {
     expect(helm(["lint", "--strict", "ops/helm"])).toContain("0 chart(s) failed");
     const { version } = JSON.parse(readFileSync(join(home, "package.json"), "utf8"));
     expect(parse(helm(["show", "chart", "ops/helm"]))).toMatchObject({ appVersion: version });
+  });
+
+  it("gives the link worker a valid file, with each target's own credentials", () => {
+    const set = ["link.targets.us.cache=us.example:7401,link.targets.us.secret=us,link.delay=2s"];
+    const objects = chartObjects({ set });
+    const isLink = (kind: string) => (one: (typeof objects)[number]) =>
+      one.kind === kind && one.metadata?.name?.endsWith("-link");
+    const file = (objects.find(isLink("ConfigMap")) as ConfigMap).data?.["link.yaml"];
+    const { http: _http, ...options } = parse(file ?? "");
+    expect(linkSettings(options).targets.map(({ name }) => name)).toEqual(["us", "self"]);
+    expect(JSON.stringify(objects.find(isLink("StatefulSet")))).toContain('"secretName":"us"');
   });
 
   it("is the source of the plain manifest", () => {

@@ -28,6 +28,7 @@ export const everything: Installation = {
     "networkPolicy.enabled=true,networkPolicy.monitoring[0].namespaceSelector.matchLabels.a=b",
     "podLabels.team=shop,podAnnotations.owner=ana,nodeSelector.pool=cache",
     "policy.namespaces.orders.max_bytes=16mb,kubernetesApi=https://127.0.0.1:6443",
+    "link.targets.us.cache=us.example:7401,link.targets.us.secret=us,link.envSecret=database",
     "tolerations[0].operator=Exists,imagePullSecrets[0].name=registry",
   ],
   flags: ["--set-file", "prometheus.alerts=ops/prometheus/alerts.yml"],

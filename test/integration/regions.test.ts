@@ -3,7 +3,10 @@
 // them on leaves the other one right, too.
 import { randomBytes } from "node:crypto";
 import { afterAll, beforeAll, expect, it } from "vitest";
+import { cache } from "../../src/gen/messages.js";
+import { cacheServiceDefinition } from "../../src/gen/services.js";
 import { type CacheClient, connect, type NamespaceClient, text } from "../../src/sdk/index.js";
+import { askNode, clientOf } from "../../src/server/node/ask-node.js";
 import { cachectl } from "../cli/run-cachectl.js";
 import { eventually } from "../eventually.js";
 import { RealCluster } from "../support/real-cluster.js";
@@ -14,6 +17,12 @@ const names: readonly Region[] = ["eu", "us", "ap"];
 const abroad: readonly Region[] = ["us", "ap"];
 const keys = Array.from({ length: 300 }, (_, at) => `page-${at}`);
 const valueBytes = 8192;
+const { Status } = cache.v1.GetResponse;
+const asLoader = {
+  namespace: "bans",
+  readMode: cache.v1.ReadMode.ANY,
+  loader: cache.v1.GetRequest.Loader.TAKES_STALE,
+};
 
 let cluster: RealCluster;
 let clients: CacheClient[] = [];
@@ -124,6 +133,26 @@ it("sends each value to a region once, and reads it there", async () => {
 it("has deleted a key everywhere when the receipt says so", async () => {
   await untilReadNear(await writeAll());
   await deleteAll();
+});
+
+it("answers getOrLoad locally for absences and stale values", async () => {
+  const terms = { read_mode: "any", ttl_negative: "1h", ttl_grace: "1h" };
+  await cluster.client.admin.createNamespace("bans", { ...terms, max_bytes: "4mb" });
+  const [home, abroad] = clients.map((client) => client.namespace("bans", { codec: text }));
+  await eventually(() => home?.getOrLoad("absent", () => undefined));
+  await home?.set("stale", "old", { ttl: "1ms" });
+  const node = clientOf(cluster.endpoints[2] ?? "", undefined);
+  const ask = (key: string) =>
+    askNode(node, cacheServiceDefinition.get, { ...asLoader, key: Buffer.from(key) }, 5000);
+  const local = { servedBy: { node: "n3" } };
+  await eventually(async () => {
+    expect(await ask("absent")).toMatchObject({ ...local, status: Status.NEGATIVE });
+    expect(await ask("stale")).toMatchObject({ ...local, status: Status.STALE, ttlMs: 0 });
+  });
+  node.close();
+  expect(await abroad?.getOrLoad("absent", () => "loaded")).toBeUndefined();
+  expect(await abroad?.getOrLoad("stale", () => "new")).toBe("old");
+  await eventually(async () => expect(await home?.get("stale")).toBe("new"));
 });
 
 it("goes on when the follower that passed the values on is killed", async () => {

@@ -75,6 +75,10 @@ describe.skipIf(programs === undefined)("a cluster and a worker per region", () 
       return row?.name;
     });
   const rename = (id: number) => primary.sql("UPDATE users SET name = 'new' WHERE id = $1", [id]);
+  const setFeedback = async (value: "on" | "off") => {
+    await standby.sql(`ALTER SYSTEM SET hot_standby_feedback = ${value}`);
+    await standby.sql("SELECT pg_reload_conf()");
+  };
   const setSource = async (url: string) => {
     await standby.sql(`ALTER SYSTEM SET primary_conninfo = '${url}'`);
     await standby.sql("SELECT pg_reload_conf()");
@@ -96,14 +100,12 @@ describe.skipIf(programs === undefined)("a cluster and a worker per region", () 
   });
 
   it("tells what a standby lacks", async () => {
-    await standby.sql("ALTER SYSTEM SET hot_standby_feedback = off");
-    await standby.sql("SELECT pg_reload_conf()");
+    await setFeedback("off");
     await eventually(async () => {
       const findings = JSON.stringify(await checkOrigin(optionsOf(us, standby)));
       expect(findings).toContain(decodesOnStandby ? "hot_standby_feedback" : "PostgreSQL 16");
     });
-    await standby.sql("ALTER SYSTEM RESET hot_standby_feedback");
-    await standby.sql("SELECT pg_reload_conf()");
+    await setFeedback("on");
   });
 
   it.skipIf(!decodesOnStandby)("resumes on a standby, and flushes after its restart", async () => {
@@ -118,6 +120,25 @@ describe.skipIf(programs === undefined)("a cluster and a worker per region", () 
     await eventually(async () => {
       await untilFollowing(worker);
       expect(await users(us).get("3")).toBeUndefined();
+    });
+  });
+
+  it.skipIf(!decodesOnStandby)("flushes when a vacuum has invalidated its slot", async () => {
+    await using worker = await following(optionsOf(us, standby));
+    await read(us, standby, 5);
+    await setFeedback("off");
+    const invalidated = "SELECT FROM pg_replication_slots WHERE conflicting";
+    await eventually(async () => {
+      await primary.sql("CREATE TABLE scratch (); DROP TABLE scratch");
+      await primary.sql("VACUUM pg_class");
+      const isLost = (await standby.sql(invalidated)).length > 0;
+      expect(isLost || (await users(us).get("5")) === undefined).toBe(true);
+    });
+    await setFeedback("on");
+    await rename(5);
+    await eventually(async () => {
+      await untilFollowing(worker);
+      expect(await read(us, standby, 5)).toBe("new");
     });
   });
 

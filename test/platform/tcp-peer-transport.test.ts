@@ -1,6 +1,6 @@
 // Two nodes' transports on loopback: what is sent arrives in order, a restarted peer is found
 // again, and a peer that does not read costs bounded memory.
-import { randomBytes, randomUUID } from "node:crypto";
+import { hash, randomBytes, randomUUID } from "node:crypto";
 import { connect as connectHttp2 } from "node:http2";
 import {
   connect as connectTcp,
@@ -29,6 +29,7 @@ import type { PeerMessage } from "../../src/ports/peer-transport.js";
 import type { Ending, FrameStream } from "../../src/stream/frame-stream.js";
 import { acceptCall, withFrames } from "../../src/stream/grpc-stream.js";
 import { eventually } from "../eventually.js";
+import { freePort } from "../support/port-block.js";
 
 const silent: Logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} };
 const n1 = nodeId("n1");
@@ -273,6 +274,28 @@ it("lets a control message pass megabytes of bulk on a slow line", async () => {
   await eventually(() => expect(b.received).toHaveLength(4));
   const sizes = b.received.map(({ message }) => message.payload.length);
   expect(sizes).toEqual([100 * kib, "urgent".length, 3000 * kib, 100 * kib]);
+});
+
+it("lets calls to another region pass replication on a slow line", async () => {
+  const [a, b] = [await startNode(n1), await startNode(n2)];
+  const port = await freePort();
+  const line = await LinkProxy.listen(port, b.port);
+  running.push({ stop: () => line.close() });
+  line.setShape({ kind: "throttle", bytesPerSecond: 2_000_000 });
+  a.transport.setAddress(n2, `127.0.0.1:${port}`);
+  a.transport.setFar(n2, true);
+  await eventually(() => expect(a.transport.isConnected(n2)).toBe(true));
+  const [one, two, three] = [1, 2, 3].map(() => randomBytes(500_000));
+  const [small, large] = [randomBytes(10), randomBytes(300_000)];
+  for (const payload of [one, two, three] as Buffer[]) {
+    a.transport.send(n2, "bulk", { kind: "replication", payload });
+  }
+  for (const payload of [small, large]) a.transport.send(n2, "bulk", { kind: "call", payload });
+  await eventually(() => expect(b.received).toHaveLength(5));
+  const hashOf = (bytes: Uint8Array | undefined) => hash("md5", bytes ?? "");
+  const order = b.received.map(({ message }) => hashOf(message.payload));
+  expect(order.slice(0, 3).sort()).toEqual([small, one, large].map(hashOf).sort());
+  expect(order.slice(3)).toEqual([two, three].map(hashOf));
 });
 
 it("finds a connection that only the other side has lost, and settles on one again", async () => {

@@ -19,6 +19,8 @@ export class Draft implements StepItem {
   change: GroupChange["kind"] | undefined = undefined;
   /** Whether the step has deleted the stored item, even if it has set another value since. */
   hasDeleted = false;
+  /** Whether the step has deleted the key, stored or not. */
+  wasDeleted = false;
   /** The pages of the current value, once they were requested. */
   pages: DraftPages | undefined = undefined;
   /** The expiry by the shard's clock; 0 = never. */
@@ -92,6 +94,7 @@ export class Draft implements StepItem {
     this.pages = undefined;
     this.change = "delete";
     this.hasDeleted = this.target.live !== none;
+    this.wasDeleted = true;
   }
 
   /** Its entry in the step's record; undefined = it was only read. */

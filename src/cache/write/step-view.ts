@@ -188,6 +188,17 @@ export class StepView implements StepItems {
     return changes;
   }
 
+  /** The keys that were deleted and then written again, for linked clusters. */
+  recreated(): Uint8Array[] | undefined {
+    let keys: Uint8Array[] | undefined;
+    for (const { key, wasDeleted, exists } of this.#drafts) {
+      if (!wasDeleted || !exists) continue;
+      keys ??= [];
+      keys.push(key);
+    }
+    return keys;
+  }
+
   /** The changes of the pages that belong to written items. */
   pageChanges(): WrittenPage[] {
     const written: WrittenPage[] = [];

@@ -94,7 +94,7 @@ function commit(decision: Decision, view: StepView, result: Uint8Array): Evaluat
     insync,
     outcome: done,
     existed: false,
-    step: { result, reveals },
+    step: { result, reveals, recreated: view.recreated() },
   };
 }
 

@@ -657,8 +657,9 @@ export class ShardDriver {
   ): Sequence {
     if (evaluation.kind !== "apply") return evaluation.reveals;
     if (evaluation.elsewhere !== undefined) this.#evict(evaluation.elsewhere, now);
+    const recreated = evaluation.step?.recreated;
     // ⚑ link-sends-absent
-    return this.#append(evaluation.records, now, { request });
+    return this.#append(evaluation.records, now, { request, recreated });
   }
 
   #evict(evictions: readonly Eviction[], now: Instant): void {

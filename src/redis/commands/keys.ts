@@ -61,6 +61,8 @@ function expire(unitMs: 1 | 1000, isDate: boolean) {
     const options = expireOptions(words);
     const ms = lifetimeOf(time, { unitMs, isDate, command, wall: items.wall });
     const present = items.ttlOf(key);
+    // Like DEL: a load may be running, or a linked cluster may have the key.
+    if (present === undefined && ms <= 0 && words.length === 3) items.invalidate(key);
     if (present === undefined || !mayExpire(options, ms, present)) return 0;
     items.expireIn(key, ms);
     return 1;

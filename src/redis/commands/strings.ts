@@ -291,7 +291,7 @@ export const stringCommands = itemCommands("string", {
       writes: true,
       run: (items, [, key = none]) => {
         const value = items.text(key) ?? null;
-        if (value !== null) items.remove(key);
+        items.invalidate(key);
         return value;
       },
     },

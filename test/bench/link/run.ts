@@ -1,0 +1,163 @@
+// `npm run bench:link`: latency and freshness of three linked regions, 80 to 200 ms apart.
+
+import { setTimeout as delay } from "node:timers/promises";
+import type { BenchCluster } from "../../support/cluster.js";
+import { runBench, say } from "../../support/command-line.js";
+import { median, rounded, summarize } from "../../support/samples.js";
+import { itemsOf, LinkedBench, oneWayMs, type Region } from "./linked-bench.js";
+
+const value = "x".repeat(200);
+const operations = {
+  set: (cluster: BenchCluster, key: string) => itemsOf(cluster, "pages").set(key, value),
+  get: (cluster: BenchCluster, key: string) => itemsOf(cluster, "pages").get(key),
+  miss: (cluster: BenchCluster, key: string) =>
+    itemsOf(cluster, "pages").getOrLoad(`missing ${key}`, () => value),
+};
+
+/** Each operation's median in each region, divided by that of the unlinked cluster. */
+async function localRatios(bench: LinkedBench, rounds: number): Promise<Record<string, number>> {
+  const all = [{ name: "unlinked", cluster: bench.unlinked }, ...bench.regions];
+  const ratios: Record<string, number> = {};
+  for (const [what, operate] of Object.entries(operations)) {
+    const times = all.map((): number[] => []);
+    // The clusters take turns, so that the machine's noise affects all alike.
+    for (let round = -rounds / 2; round < rounds; round += 20) {
+      for (const [at, { name, cluster }] of all.entries()) {
+        for (let one = round; one < round + 20; one++) {
+          const begunAt = performance.now();
+          await operate(cluster, `${name} ${one}`);
+          if (round >= 0) times[at]?.push(performance.now() - begunAt);
+        }
+      }
+    }
+    const [unlinked = 0, ...linked] = times.map(median);
+    for (const [at, { name }] of bench.regions.entries()) {
+      ratios[`${what} in ${name}`] = rounded((linked[at] ?? 0) / unlinked);
+    }
+  }
+  return ratios;
+}
+
+/** From the start of a delete until the last region misses, beyond the one-way delay to each. */
+async function invalidationExtras({ regions }: LinkedBench, rounds: number): Promise<number[]> {
+  const extras: number[] = [];
+  await Promise.all(
+    regions.map(async (from) => {
+      const others = regions.filter((one) => one !== from);
+      for (let round = 0; round < rounds; round++) {
+        const key = `${from.name} ${round}`;
+        await Promise.all(others.map(({ cluster }) => itemsOf(cluster, "rows").set(key, value)));
+        const begunAt = performance.now();
+        const seen = others.map(async (to) => {
+          await delay(oneWayMs(from, to));
+          while ((await itemsOf(to.cluster, "rows").get(key)) !== undefined) await delay(1);
+          return performance.now() - begunAt - oneWayMs(from, to);
+        });
+        await itemsOf(from.cluster, "rows").delete(key);
+        extras.push(Math.max(...(await Promise.all(seen))));
+      }
+    }),
+  );
+  return extras;
+}
+
+function readRow({ cluster, reads }: Region, id: number, onLoad = (): void => undefined) {
+  return itemsOf(cluster, "rows").getOrLoad(`${id}`, async () => {
+    onLoad();
+    const { rows } = await reads.query("SELECT version FROM rows WHERE id = $1", [id]);
+    return `${rows[0].version}`;
+  });
+}
+
+/** 3,600 calls for 300 keys in a partitioned region. */
+async function loadsPerKey(bench: LinkedBench, region: Region): Promise<number> {
+  const ids = Array.from({ length: 300 }, (_, at) => 100 + at);
+  let loads = 0;
+  bench.partition(region);
+  for (let round = 0; round < 12; round++, await delay(300)) {
+    await Promise.all(ids.map((id) => readRow(region, id, () => void loads++)));
+  }
+  bench.partition(undefined);
+  return rounded(loads / ids.length);
+}
+
+/** Changes and reads ten rows in all regions, through one fault after another. */
+async function throughFaults(bench: LinkedBench) {
+  const counts = { stale: 0, reads: 0, receipts: 0, unconfirmed: 0 };
+  /** The newest version that each region has confirmed, by row. */
+  const floors = new Map(bench.regions.map((one) => [one, new Array<number>(10).fill(0)]));
+  let isOver = false;
+  const write = async (region: Region, wait: "region" | "all"): Promise<void> => {
+    for (let turn = 0; !isOver; turn++, await delay(50)) {
+      const id = (7 * turn + bench.regions.indexOf(region)) % 10;
+      const update = "UPDATE rows SET version = version + 1 WHERE id = $1 RETURNING version";
+      const [row] = await bench.primary.sql<{ version: number }>(update, [id]);
+      const items = itemsOf(region.cluster, "rows");
+      const confirming = items.invalidateKeys([`${id}`], { wait, timeoutMs: 2000 });
+      const receipt = await confirming.catch(() => undefined);
+      counts[receipt ? "receipts" : "unconfirmed"]++;
+      for (const [one, floor] of receipt ? floors : []) {
+        if (wait === "all" || one === region)
+          floor[id] = Math.max(floor[id] ?? 0, row?.version ?? 0);
+      }
+    }
+  };
+  const read = async (region: Region): Promise<void> => {
+    for (let id = 0; !isOver; id = (id + 1) % 10, await delay(2)) {
+      const floor = floors.get(region)?.[id] ?? 0;
+      const version = await readRow(region, id).catch(() => undefined);
+      if (version !== undefined) counts.reads++;
+      if (Number(version) < floor) counts.stale++;
+    }
+  };
+  const running = bench.regions.flatMap((one) => [
+    read(one),
+    write(one, "all"),
+    write(one, "region"),
+  ]);
+  for (const region of bench.regions) await disturb(bench, region);
+  isOver = true;
+  await Promise.all(running);
+  return counts;
+}
+
+async function disturb(bench: LinkedBench, region: Region): Promise<void> {
+  const node = region.cluster.program("n1");
+  const faults: readonly (readonly [begin: () => unknown, end: () => unknown])[] = [
+    [() => bench.partition(region), () => bench.partition(undefined)],
+    [() => bench.killWorker(region), () => bench.startWorker(region)],
+    [() => node.kill(), () => node.start()],
+    [
+      () => bench.standby.sql("SELECT pg_wal_replay_pause()"),
+      () => bench.standby.sql("SELECT pg_wal_replay_resume()"),
+    ],
+  ];
+  for (const [begin, end] of faults) {
+    await begin();
+    await delay(1500);
+    await end();
+    await bench.untilIdle();
+    await delay(500);
+  }
+}
+
+runBench("bench:link", async ({ basePort, quick }) => {
+  await using bench = await LinkedBench.start(basePort);
+  say("local operations");
+  const ratios = await localRatios(bench, quick ? 1000 : 4000);
+  await bench.untilIdle();
+  say("invalidations");
+  const extra = summarize(await invalidationExtras(bench, quick ? 70 : 200));
+  say("a partition");
+  const loadsPerKeyPartitioned = await loadsPerKey(bench, bench.regions[2] as Region);
+  say("faults");
+  const faults = await throughFaults(bench);
+  const targets = {
+    localRatio: Math.max(...Object.values(ratios)),
+    invalidationExtraMsP99: extra.p99Ms,
+    loadsPerKeyPartitioned,
+    staleAfterReceipt: faults.stale,
+  };
+  const text = Object.entries(targets).map(([name, figure]) => `${name.padEnd(24)} ${figure}`);
+  return { versions: {}, text: text.join("\n"), record: { ...targets, ratios, extra, faults } };
+});
