@@ -123,7 +123,8 @@ function clusterRecord(view: ClusterSettingsView) {
   const all = settingsRecord(view);
   const { lease, copies, auto_upgrade, auto_voters, auto_balance, auto_split, return_wait } = all;
   const automatic = { auto_upgrade, auto_voters, auto_balance, auto_split };
-  const general = { lease, copies, ...automatic, return_wait, links: all.links };
+  const durability = { journal: all.journal, recovery_timeout: all.recovery_timeout };
+  const general = { lease, copies, ...automatic, return_wait, ...durability, links: all.links };
   // The others have no effect without a home region.
   const settings = regions === null ? general : all;
   return { version, nextVersion, nextVersionWaitsFor, settings };
@@ -137,6 +138,8 @@ function settingsRecord({ regions, ...view }: ClusterSettingsView) {
     auto_balance: view.autoBalance,
     auto_split: view.autoSplit,
     return_wait: returnWaitMs,
+    journal: view.journal,
+    recovery_timeout: view.recoveryTimeoutMs,
     links: view.links?.join(",") ?? null,
     home: regions?.home ?? null,
     survive: regions?.survive ?? null,
@@ -158,6 +161,8 @@ function settingTexts({ regions, ...view }: ClusterSettingsView): [string, strin
     ["auto_balance", view.autoBalance ? "on" : "off"],
     ["auto_split", view.autoSplit ? "on" : "off"],
     ["return_wait", durationText(returnWaitMs)],
+    ["journal", view.journal],
+    ["recovery_timeout", view.recoveryTimeoutMs ? durationText(view.recoveryTimeoutMs) : "none"],
     ["links", view.links?.join(",") ?? "none"],
   ];
   return regions === null ? general : [...general, ...regionTexts(regions)];

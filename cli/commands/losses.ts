@@ -8,6 +8,18 @@ const unknownText =
   "unknown: recent writes that had not been replicated may be lost. " +
   "The count is known only if the old primary rejoins with its data intact.";
 
+const durableTexts = {
+  closed: "closed: durable namespaces were closed for recovery; a later row has the outcome.",
+  exact: "exact: durable namespaces were recovered with every acknowledged insync write.",
+  lossy: "lossy: durable namespaces may lack recent writes, and deleted items may be back.",
+  lost: "lost: no node had the durable namespaces, so they reopened empty.",
+};
+
+function staleText(namespaces: readonly string[]): string {
+  const names = namespaces.join(", ");
+  return `outage: the downtime exceeded trusted_outage, so items of ${names} became stale.`;
+}
+
 function leftOutText(regions: readonly string[]): string {
   const names = regions.join(", ");
   return `Not waiting for replicas in ${names}: new writes may not survive a region failure.`;
@@ -29,6 +41,7 @@ export function addLosses(program: Command, register: RegisterVerb): void {
     const regions = isText ? (await context.client.admin.status()).regions : null;
     const leftOut = regions?.leftOut ?? [];
     const isOpen = losses.some(({ lostCount, isEmptied }) => lostCount === "unknown" && !isEmptied);
+    const outcomes = new Set(losses.flatMap(({ durable }) => durable ?? []));
     return context.emit(losses, () => {
       const rows = table(
         [
@@ -38,17 +51,22 @@ export function addLosses(program: Command, register: RegisterVerb): void {
           { head: "TO EPOCH", align: "right" },
           { head: "TAKEOVER" },
           { head: "LOST", align: "right" },
+          ...(outcomes.size > 0 ? [{ head: "DURABLE" }] : []),
         ],
         losses.map((loss) => [
           loss.time === null ? "–" : timeText(loss.time),
           loss.shard,
           loss.fromEpoch,
           loss.toEpoch,
-          loss.clean ? "clean" : "unclean",
-          loss.isEmptied ? red("all items") : count(loss.lostCount),
+          loss.staleNamespaces ? "outage" : loss.clean ? "clean" : "unclean",
+          loss.isEmptied ? red(loss.durable ? "other items" : "all items") : count(loss.lostCount),
+          ...(outcomes.size > 0 ? [loss.durable ?? "–"] : []),
         ]),
       );
       const notes = isOpen ? [unknownText] : [];
+      const stale = new Set(losses.flatMap(({ staleNamespaces }) => staleNamespaces ?? []));
+      if (stale.size > 0) notes.push(staleText([...stale]));
+      if (outcomes.size > 0) notes.push([...outcomes].map((one) => durableTexts[one]).join("\n"));
       if (leftOut.length > 0) notes.push(yellow(leftOutText(leftOut)));
       return [rows, ...notes].join("\n\n");
     });

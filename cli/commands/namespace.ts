@@ -24,20 +24,13 @@ import { dryRunText } from "../output/changes.js";
 import { helpSection } from "../output/help.js";
 import { durationText, facts, sizeText, table } from "../output/table.js";
 import { argument, type RegisterVerb } from "../verb.js";
+import { addNamespaceRecover } from "./namespace-recover.js";
 import { addNamespaceStats } from "./namespace-stats.js";
+import { queueSettings, withQueueSettings } from "./queue-preset.js";
 
 type WaitOption = { wait?: boolean };
 type ChangeOption = WaitOption & { dryRun?: boolean };
 type CreateOption = ChangeOption & { queue?: boolean };
-
-/** What job queues need: nothing is ever dropped or refused, and their scripts may use any key. */
-const queueSettings = [
-  "one_slot=true",
-  "eviction=none",
-  "write_concern=insync",
-  "trusted_outage=none",
-  "max_step_elements=1000000",
-];
 
 export function addNamespace(program: Command, register: RegisterVerb): void {
   const namespace = program
@@ -62,6 +55,7 @@ export function addNamespace(program: Command, register: RegisterVerb): void {
   addSet(namespace, register);
   addFlush(namespace, register);
   addDelete(namespace, register);
+  addNamespaceRecover(namespace, register);
   addNamespaceStats(namespace, register);
 }
 
@@ -78,7 +72,7 @@ function addCreate(namespace: Command, register: RegisterVerb): void {
   register<CreateOption>(create, async (context, call) => {
     const name = checkedName(argument(call, 0));
     const given = call.args.slice(1);
-    const assignments = call.options.queue ? withQueueSettings(given) : given;
+    const assignments = call.options.queue ? await withQueueSettings(context, given) : given;
     const config = checkedConfig(assignments, newNamespaceConfig);
     const { dryRun } = call.options;
     const { admin } = context.client;
@@ -89,13 +83,6 @@ function addCreate(namespace: Command, register: RegisterVerb): void {
     if (dryRun) return showPlan(context, name, config);
     return finish(context, { name, change, wait: call.options.wait ?? false });
   });
-}
-
-/** What was given wins over what queues usually have. */
-function withQueueSettings(given: readonly string[]): readonly string[] {
-  const named = fieldsOf(given);
-  const isFree = (one: string) => !Object.hasOwn(named, one.slice(0, one.indexOf("=")));
-  return [...queueSettings.filter(isFree), ...given];
 }
 
 function addSet(namespace: Command, register: RegisterVerb): void {

@@ -69,7 +69,9 @@ function statusRecord(status: ClusterStatus) {
   const doubt = asOf === undefined || asOf.confirmed ? {} : { asOf };
   const versions = { version, nextVersion, nextVersionWaitsFor };
   const regions = status.regions === null ? {} : { regions: status.regions };
-  const head = { clusterId, leader, term, mapVersion, nodes, shards };
+  const { recovering } = status;
+  const waits = recovering.length === 0 ? {} : { recovering };
+  const head = { clusterId, leader, term, mapVersion, nodes, shards, ...waits };
   const { redisRejections = {} } = status;
   return { ...head, ...versions, lostVotes, redisRejections, ...regions, ...doubt };
 }

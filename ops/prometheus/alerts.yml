@@ -16,6 +16,20 @@ groups:
         annotations:
           summary: "{{ $value }} shards have no primary"
           runbook: Run `cachectl status` to see which shards are unavailable and why, then start the nodes that hosted them.
+      - alert: HoldfastNamespaceClosed
+        expr: max(holdfast_namespaces_closed) > 0
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $value }} durable namespaces wait for recovery"
+          runbook: Start the nodes that `cachectl status` names. If they will not return, `cachectl namespace recover` ends the wait and may lose writes.
+      - alert: HoldfastJournalFailing
+        expr: increase(holdfast_journal_errors_total[5m]) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} cannot write its journal"
+          runbook: Free or replace the node's disk; its log has the cause. Until then its replicas of durable namespaces are out of sync.
       - alert: HoldfastNoLeader
         expr: (sum(holdfast_raft_leader) or vector(0)) == 0
         for: 30s

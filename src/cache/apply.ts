@@ -91,6 +91,14 @@ export function applyRecord(state: ShardState, record: DataRecord, context: Appl
     case "distrust":
       applyDistrust(state, record.namespaces, context);
       return;
+    case "durable":
+      state.durable = record.namespaces;
+      return;
+    case "distrust-loaded":
+      for (const id of record.namespaces) {
+        state.namespace(id)?.soft.distrustLoaded({ sequence, time: context.now });
+      }
+      return;
     case "tag-floor":
       applyTagFloor(state, record, sequence);
       return;

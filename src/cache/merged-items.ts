@@ -34,6 +34,7 @@ export function mergeInto(
   const outcomes = parts.map(({ state, behindMs }) => ({ table: state.dedupe, behindMs }));
   merged.dedupe = DedupeTable.union(outcomes, merged.limits.dedupe);
   merged.dirty = DirtyItems.union(parts.map(dirtyItemsOf));
+  merged.durable = [...new Set(parts.flatMap(({ state }) => state.durable))].sort((a, b) => a - b);
   merged.past = MergedPast.of(
     parts.map((part) => ({ ...part, past: part.state.past })),
     last,

@@ -256,7 +256,9 @@ export class Namespace {
     if (soft.newest === 0) return undefined;
     const stamp = this.#items.stamp(item);
     if (stamp >= soft.newest) return undefined;
-    const mark = soft.of(stamp, this.#items.isTagged(item) ? this.#items.tags(item) : []);
+    const items = this.#items;
+    const isLoaded = soft.loadedDistrusted !== undefined && items.kept(item).isLoaded === true;
+    const mark = soft.of(stamp, items.isTagged(item) ? items.tags(item) : [], isLoaded);
     return mark !== undefined && this.#survivesFlush(item) ? undefined : mark;
   }
 

@@ -86,6 +86,8 @@ export class ShardState {
   /** The items that their origin does not have yet. */
   dirty = new DirtyItems();
   readonly pages = new PageGroups();
+  /** The namespaces that replicas journal, in ascending order. */
+  durable: readonly NamespaceId[] = [];
   /** The record that is being applied, or was applied last. */
   last = 0 as Sequence;
   /**
@@ -465,6 +467,7 @@ export class ShardState {
     // ⚑ halves-know-link-log
     this.links = new LinkLog(from.links.tables());
     this.dirty = from.dirty;
+    this.durable = from.durable;
     // ⚑ halves-know-merges
     this.past = new MergedPast(from.past.tables);
   }
@@ -549,6 +552,7 @@ export class ShardState {
     this.#writeTimes = new WriteTimes();
     this.past = new MergedPast();
     this.dirty = new DirtyItems();
+    this.durable = [];
     this.waitingItems = undefined;
   }
 

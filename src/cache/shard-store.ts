@@ -23,6 +23,7 @@ import {
   type EvaluationContext,
   type Eviction,
   type HeldRange,
+  type ItemClass,
   type ItemCopy,
   type KeptItem,
   type KeyName,
@@ -51,6 +52,7 @@ import { type Handle, none } from "./eviction/item-access.js";
 import { isRefreshDue, refreshLoadsMax, staleness } from "./expiry/stale.js";
 import { Sweeper } from "./expiry/sweeper.js";
 import { applyInPlace, decidePlain, findPlain, namespaceOfPlain } from "./fast-path.js";
+import { countStale, dropEvictableCollections, walkClass } from "./item-classes.js";
 import { hashOf } from "./key-hash.js";
 import { mergeInto } from "./merged-items.js";
 import type { Namespace } from "./namespace.js";
@@ -329,8 +331,30 @@ export class CacheShardStore implements ShardStore {
     return walkFrom(this.#state, from, maxBytes, other, room);
   }
 
-  walkAll(from: number, maxBytes: number, room?: Uint8Array): WalkChunk {
+  walkAll(from: number, maxBytes: number, room?: Uint8Array, only?: ItemClass): WalkChunk {
+    if (only !== undefined) return walkClass(this.#state, only, { from, maxBytes, room });
     return walkFrom(this.#state, from, maxBytes, undefined, room, true);
+  }
+
+  get durable(): readonly NamespaceId[] {
+    return this.#state.durable;
+  }
+
+  populated(): readonly NamespaceId[] {
+    const used = [...this.#state.namespaces.values()];
+    return used.filter(({ items, waiting }) => items > 0 || waiting).map(({ id }) => id);
+  }
+
+  receiveWaiting(max: number): boolean {
+    return this.#state.waitingItems?.moveSome(max) ?? true;
+  }
+
+  dropEvictableCollections(): void {
+    dropEvictableCollections(this.#state);
+  }
+
+  countStale(ids: ReadonlySet<NamespaceId>): ReadonlyMap<NamespaceId, number> {
+    return countStale(this.#state, ids);
   }
 
   get comparesItems(): boolean {
@@ -423,8 +447,8 @@ export class CacheShardStore implements ShardStore {
     return this.#state.links;
   }
 
-  exportTables(): Uint8Array {
-    return encodeTables(this.#state);
+  exportTables(only?: "durable"): Uint8Array {
+    return encodeTables(this.#state, only);
   }
 
   giveUpAfter(sequence: Sequence): void {

@@ -66,6 +66,7 @@ function tablesWith<T>(namespace: Shape<T>, limits: DedupeLimits) {
     leases: leaseRows,
     dirty: since(2, dirtyTables, noDirtyTables),
     past: since(3, pastTables, noPastTables),
+    durable: since(4, list(counter<NamespaceId>()), []),
     links: since(4, linkTables, noLinkTables),
   });
 }
@@ -75,24 +76,28 @@ function formatOf({ limits }: ShardState) {
   return new VersionedFormat("the tables of a shard", 4, tables);
 }
 
-export function encodeTables(state: ShardState): Uint8Array {
+/** @param only leaves out all that belongs to other namespaces */
+export function encodeTables(state: ShardState, only?: "durable"): Uint8Array {
   // The first release expects the oldest tags first.
   const numbers = state.tags.byNamespace(state.floors.areNeeded);
-  const namespaces = state.present().map(({ id, settings, stamps, soft }) => {
+  const present = state.present().filter(({ id }) => !only || state.durable.includes(id));
+  const namespaces = present.map(({ id, settings, stamps, soft }) => {
     // ⚑ tables-tag-stamps
     const tags = (numbers.get(id) ?? []).map((number) => {
       return { text: state.memory.tags.textOf(number), stamp: state.tags.at(number) };
     });
     return { id, settings, stamps, tags, soft };
   });
-  return formatOf(state).encode({ ...valuesOf(state), namespaces }, state.rules.clusterVersion);
+  const omitted = only && { leases: [], dirty: noDirtyTables, links: noLinkTables };
+  const tables = { ...valuesOf(state), ...omitted, namespaces, durable: state.durable };
+  return formatOf(state).encode(tables, state.rules.clusterVersion);
 }
 
 /** The part that is equal on all copies, in a canonical order. */
 export function encodeSharedTables(state: ShardState): Uint8Array {
   const writer = new Writer(1024).at(spokenVersions.newest);
   const tables = tablesWith(sharedNamespace, state.limits.dedupe);
-  tables.write(writer, { ...valuesOf(state), namespaces: state.present() });
+  tables.write(writer, { ...valuesOf(state), namespaces: state.present(), durable: state.durable });
   return writer.finish();
 }
 
@@ -120,6 +125,7 @@ export function loadTables(state: ShardState, bytes: Uint8Array): void {
   if (!loaded.load(keyStamps)) throw new DecodeError("a key stamp's bucket is out of range");
   state.keyStamps = loaded;
   state.dedupe = dedupe;
+  state.durable = tables.durable;
   // ⚑ tables-load-leases
   state.leases = new LoadLeases(state.limits.loadLeasesMax, leases);
   // ⚑ tables-dirty-items

@@ -102,6 +102,36 @@ export function walkFrom(
   return { items: run.finish(), skipped, to, done: to >= walkEnd };
 }
 
+/** The most items that one chunk of {@link walkSome} looks at. */
+const looksMax = 16_384;
+
+/** Like {@link walkFrom} for the items that pass a test. Others cost little, even if many. */
+export function walkSome(
+  state: ShardState,
+  from: number,
+  maxBytes: number,
+  room: Uint8Array | undefined,
+  isWanted: (namespace: Namespace, item: Handle) => boolean,
+): WalkChunk {
+  const run = new RunWriter(state, maxBytes, room);
+  const range: Handle[] = [];
+  let last: number | undefined;
+  let to = from;
+  for (let looks = 0; to < walkEnd && last === undefined && looks < looksMax; ) {
+    to = state.range(to, range, itemsPerLook);
+    looks += range.length;
+    for (const item of range) {
+      if (last !== undefined && state.items.computeHash(item) !== last) break;
+      const namespace = state.ownerOf(item);
+      if (!isWanted(namespace, item)) continue;
+      run.add(namespace, item);
+      if (run.isFull) last ??= state.items.computeHash(item);
+    }
+  }
+  if (last !== undefined) to = last + 1;
+  return { items: run.finish(), skipped: [], to, done: to >= walkEnd };
+}
+
 /** The live items at these hashes, until about `maxBytes` are reached. */
 export function pick(
   state: ShardState,

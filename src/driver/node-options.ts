@@ -6,6 +6,7 @@ import type { CacheEngine } from "../model/shard-store.js";
 import type { Checkpoints } from "../ports/checkpoints.js";
 import type { Clock } from "../ports/clock.js";
 import type { Identity } from "../ports/identity.js";
+import type { JournalFiles } from "../ports/journal-files.js";
 import type { LogStore, StoredLog } from "../ports/log-store.js";
 import type { Logger } from "../ports/logger.js";
 import type { Metrics } from "../ports/metrics.js";
@@ -13,6 +14,7 @@ import type { PeerTransport } from "../ports/peer-transport.js";
 import type { StepRunner } from "../ports/step-runner.js";
 import type { Timers } from "../ports/timers.js";
 import type { RaftConfig } from "../raft/config.js";
+import type { JournalPace } from "./journal/shard-journal.js";
 import type { CompactionPolicy } from "./raft/raft-driver.js";
 
 export type NodePorts = {
@@ -26,6 +28,7 @@ export type NodePorts = {
   readonly stepRunner: StepRunner;
   /** Where copies outlive the process; absent = they do not. */
   readonly checkpoints?: Checkpoints;
+  readonly journalFiles: JournalFiles;
 };
 
 export type NodeOptions = {
@@ -69,6 +72,8 @@ export type NodeOptions = {
   readonly raftConfig: RaftConfig;
   /** When to compact the log. Default: {@link defaultCompaction}. */
   readonly compaction?: CompactionPolicy;
+  /** For simulations, whose journals are tiny. */
+  readonly journalPace?: JournalPace;
   /** The seed for election timeouts. */
   readonly seed: number;
   readonly engine: CacheEngine;

@@ -16,6 +16,7 @@ import type { PeerCalls } from "./peer-calls.js";
 import { RegionWatch } from "./region-watch.js";
 import { LeaderRequests } from "./shard/leader-requests.js";
 import { LoadEnds } from "./shard/load-ends.js";
+import { LockGuard } from "./shard/lock-guard.js";
 import { ShardTable } from "./shard/shard-table.js";
 
 export type RegisteredProcess = {
@@ -52,6 +53,13 @@ export function openProcess(member: Member, node: ProcessSurroundings): Register
   const shards: ShardTable = new ShardTable({
     origins,
     loadEnds,
+    locks: new LockGuard({ clock, timers, logger, state, submit }),
+    journal: {
+      files: options.ports.journalFiles,
+      storeId: options.self.storeId,
+      pace: options.journalPace,
+    },
+    state,
     self: member,
     engine: options.engine,
     stepRunner: options.ports.stepRunner,

@@ -8,12 +8,14 @@ import type { ControlState } from "../control/state/control-state.js";
 import type { ClusterId, Sequence, ShardId, ShardTime } from "../model/ids.js";
 import { limits } from "../model/limits.js";
 import { followersOf, hasMember, type Member, type Shard } from "../model/shard-map.js";
-import { CopyReader, type RestoredCopy } from "../replication/sealed-copy.js";
+import { CopyReader } from "../replication/copy-reader.js";
+import type { RestoredCopy } from "../replication/sealed-copy.js";
 import type { NodePorts } from "./node-options.js";
 import type { ShardTable } from "./shard/shard-table.js";
 
-/** One more whenever the parts of a checkpoint change. */
-const format = 1;
+/** From cluster version 4, the unevictable items of all replicas precede the evictable ones. */
+const formats = { byShard: 1, unevictableFirst: 2 };
+const unevictableFirstSince = 4;
 const summary = message(
   struct({
     format: counter(),
@@ -77,17 +79,20 @@ export class Restart {
     }
     shards.awaitCopies(awaited);
     const began = clock.now();
+    let partial = 0;
     const reader = new CopyReader(
       (shard) => shards.openAwaited(shard),
-      (store, copy) => shards.restore(store, aged(copy, awayMs), clock.now()),
+      (store, copy) => {
+        if (copy.isPartial) partial++;
+        shards.restore(store, aged(copy, awayMs), clock.now());
+      },
+      (shard) => shards.isReading(shard),
     );
     const reading = { shards, heardAt: began };
     this.#reading = reading;
     const take = (part: Uint8Array): boolean => {
       if (this.#reading !== reading) return false;
       reading.heardAt = clock.now();
-      // Its shard may have been merged since the last part.
-      if (!shards.isReading) reader.skip();
       try {
         reader.take(part);
         return true;
@@ -98,7 +103,9 @@ export class Restart {
     };
     checkpoints.read(take, (error) => {
       if (this.#reading !== reading) return;
-      const reason = error?.message ?? shards.missing();
+      // Damage among the evictable items costs only those.
+      reader.finish();
+      const reason = shards.missing() && (error?.message ?? shards.missing());
       if (reason !== undefined) {
         this.#giveUp(reason);
         return;
@@ -106,6 +113,9 @@ export class Restart {
       this.#reading = undefined;
       const tookMs = Math.round(clock.now() - began);
       logger.info("shutdown checkpoint restored", { shards: awaited.length, awayMs, tookMs });
+      if (partial === 0) return;
+      const why = error?.message ?? reader.shortage ?? "the checkpoint was cut short";
+      logger.warn("some evictable items were not restored", { shards: partial, reason: why });
     });
   }
 
@@ -131,12 +141,12 @@ export class Restart {
 
   /**
    * Seals the copies of a process and writes them down, as many as can be until the deadline.
-   * `done` hears how many were kept.
+   * `ended` gets the number that were kept, once the journal is synced as well.
    */
   write(
     shards: ShardTable,
     { state, deadline }: { readonly state: ControlState; readonly deadline: Instant },
-    done: (kept: number) => void,
+    ended: (kept: number) => void,
   ): void {
     const { checkpoints, clock, logger } = this.#ports;
     const { clusterId } = state;
@@ -144,6 +154,13 @@ export class Restart {
     // Others could not read the registration that brings them back.
     const isKept = checkpoints !== undefined && clusterId !== undefined && state.clusterVersion > 1;
     const sealed = shards.seal(clock.now());
+    let pending = 2;
+    let kept = 0;
+    const done = (count = kept): void => {
+      kept = count;
+      if (--pending === 0) ended(kept);
+    };
+    shards.journals.syncClosed(() => done());
     if (!isKept || sealed.length === 0) {
       done(0);
       return;
@@ -153,14 +170,24 @@ export class Restart {
     // Stopping empties the stores. What is written after that must not pass for a whole copy ⚑.
     // ⚑ emptied-copy-is-not-kept
     const isCutShort = (): boolean => clock.now() >= deadline || shards.isStopped;
+    const isOrdered = state.clusterVersion >= unevictableFirstSince;
+    const format = isOrdered ? formats.unevictableFirst : formats.byShard;
+    let whole = 0;
+    /** Returns whether all parts were written. */
+    function* inTime(some: Generator<Uint8Array>): Generator<Uint8Array, boolean> {
+      while (!isCutShort()) {
+        const next = some.next();
+        if (next.done === true) return true;
+        yield next.value;
+      }
+      return false;
+    }
     function* parts(): Generator<Uint8Array> {
       for (const { copy, parts: own } of sealed) {
-        for (const part of own) {
-          if (isCutShort()) break;
-          yield part;
-        }
-        if (isCutShort()) break;
-        copies.push(copy);
+        if (yield* inTime(isOrdered ? own.essential : own.whole)) copies.push(copy);
+      }
+      for (const { parts: own } of sealed) {
+        if (!isOrdered || (yield* inTime(own.evictable))) whole++;
       }
       const { incarnation } = shards.self;
       const all = { incarnation, copies };
@@ -171,6 +198,9 @@ export class Restart {
       if (lost > 0) {
         const reason = error?.message ?? "the shutdown deadline passed";
         logger.warn("shutdown checkpoint failed", { shards: lost, reason });
+      } else if (whole < sealed.length) {
+        const fields = { shards: sealed.length - whole, reason: "the shutdown deadline passed" };
+        logger.warn("shutdown checkpoint lacks some evictable items", fields);
       }
       done(error === undefined ? copies.length : 0);
     });
@@ -181,7 +211,7 @@ export class Restart {
     let reason = checkpoints?.damage;
     try {
       const left = checkpoints?.summary && summary.decode(checkpoints.summary);
-      if (left?.format === format) return left;
+      if (left !== undefined && Object.values(formats).includes(left.format)) return left;
       if (left !== undefined) reason = "it was written by an incompatible release";
     } catch (error) {
       reason = String(error);

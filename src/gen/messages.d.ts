@@ -299,6 +299,9 @@ export namespace cache {
             /** Redis requests of the last hour that Holdfast rejected although Redis may have served them. */
             redisRejections: cache.v1.RedisRejections[];
 
+            /** GetStatusResponse recovering. */
+            recovering: cache.v1.RecoveringNamespace[];
+
             /**
              * Creates a new GetStatusResponse instance using the specified properties.
              * @param [properties] Properties to set
@@ -385,12 +388,98 @@ export namespace cache {
                 /** Redis requests of the last hour that Holdfast rejected although Redis may have served them. */
                 redisRejections?: (cache.v1.RedisRejections.$Properties[]|null)|undefined;
 
+                /** GetStatusResponse recovering */
+                recovering?: (cache.v1.RecoveringNamespace.$Properties[]|null)|undefined;
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
 
             /** Shape of a GetStatusResponse. */
             type $Shape = cache.v1.GetStatusResponse.$Properties;
+        }
+
+        /**
+         * Properties of a RecoveringNamespace.
+         * @deprecated Use cache.v1.RecoveringNamespace.$Properties instead.
+         */
+        interface IRecoveringNamespace extends cache.v1.RecoveringNamespace.$Properties {
+        }
+
+        /** A namespace that some shards do not fully serve, because they lost all in-sync replicas. */
+        class RecoveringNamespace {
+
+            /**
+             * Constructs a new RecoveringNamespace.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.RecoveringNamespace.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** RecoveringNamespace name. */
+            name: string;
+
+            /** RecoveringNamespace shards. */
+            shards: number[];
+
+            /** The nodes whose journals it waits for. */
+            awaited: string[];
+
+            /** Whether it only grants no locks, until the lost ones have expired. */
+            locksOnly: boolean;
+
+            /**
+             * Creates a new RecoveringNamespace instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns RecoveringNamespace instance
+             */
+            static create(properties: cache.v1.RecoveringNamespace.$Shape): cache.v1.RecoveringNamespace & cache.v1.RecoveringNamespace.$Shape;
+            static create(properties?: cache.v1.RecoveringNamespace.$Properties): cache.v1.RecoveringNamespace;
+
+            /**
+             * Encodes the specified RecoveringNamespace message. Does not implicitly {@link cache.v1.RecoveringNamespace.verify|verify} messages.
+             * @param message RecoveringNamespace message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.RecoveringNamespace.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a RecoveringNamespace message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.RecoveringNamespace & cache.v1.RecoveringNamespace.$Shape} RecoveringNamespace
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.RecoveringNamespace & cache.v1.RecoveringNamespace.$Shape;
+        }
+
+        namespace RecoveringNamespace {
+
+            /** Properties of a RecoveringNamespace. */
+            interface $Properties {
+
+                /** RecoveringNamespace name */
+                name?: (string|null)|undefined;
+
+                /** RecoveringNamespace shards */
+                shards?: (number[]|null)|undefined;
+
+                /** The nodes whose journals it waits for. */
+                awaited?: (string[]|null)|undefined;
+
+                /** Whether it only grants no locks, until the lost ones have expired. */
+                locksOnly?: (boolean|null)|undefined;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a RecoveringNamespace. */
+            type $Shape = cache.v1.RecoveringNamespace.$Properties;
         }
 
         /**
@@ -2054,6 +2143,15 @@ export namespace cache {
             /** Keyspace notification flags, as in Redis' notify-keyspace-events, or none. */
             keyspaceEvents?: (string|null)|undefined;
 
+            /** With eviction=none and no origin worker, trusted_outage affects only tagged and loaded items. */
+            trustedOutageAuto?: (boolean|null)|undefined;
+
+            /** Whether writes are journaled to disk, and recovered if all replicas fail. */
+            durable?: (boolean|null)|undefined;
+
+            /** restore or empty: the contents after a recovery that may lack acknowledged writes. */
+            onLoss?: (string|null)|undefined;
+
             /** What invalidates linked clusters: none, deletes or writes. */
             link?: (string|null)|undefined;
 
@@ -2190,6 +2288,15 @@ export namespace cache {
 
                 /** Keyspace notification flags, as in Redis' notify-keyspace-events, or none. */
                 keyspaceEvents?: (string|null)|undefined;
+
+                /** With eviction=none and no origin worker, trusted_outage affects only tagged and loaded items. */
+                trustedOutageAuto?: (boolean|null)|undefined;
+
+                /** Whether writes are journaled to disk, and recovered if all replicas fail. */
+                durable?: (boolean|null)|undefined;
+
+                /** restore or empty: the contents after a recovery that may lack acknowledged writes. */
+                onLoss?: (string|null)|undefined;
 
                 /** What invalidates linked clusters: none, deletes or writes. */
                 link?: (string|null)|undefined;
@@ -3439,6 +3546,89 @@ export namespace cache {
         }
 
         /**
+         * Properties of a RecoverNamespaceRequest.
+         * @deprecated Use cache.v1.RecoverNamespaceRequest.$Properties instead.
+         */
+        interface IRecoverNamespaceRequest extends cache.v1.RecoverNamespaceRequest.$Properties {
+        }
+
+        /** Represents a RecoverNamespaceRequest. */
+        class RecoverNamespaceRequest {
+
+            /**
+             * Constructs a new RecoverNamespaceRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.RecoverNamespaceRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** RecoverNamespaceRequest name. */
+            name: string;
+
+            /** RecoverNamespaceRequest requestId. */
+            requestId: string;
+
+            /** RecoverNamespaceRequest basisIndex. */
+            basisIndex: number;
+
+            /** Ends the wait for lost locks instead, although they may still be held. */
+            locks: boolean;
+
+            /**
+             * Creates a new RecoverNamespaceRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns RecoverNamespaceRequest instance
+             */
+            static create(properties: cache.v1.RecoverNamespaceRequest.$Shape): cache.v1.RecoverNamespaceRequest & cache.v1.RecoverNamespaceRequest.$Shape;
+            static create(properties?: cache.v1.RecoverNamespaceRequest.$Properties): cache.v1.RecoverNamespaceRequest;
+
+            /**
+             * Encodes the specified RecoverNamespaceRequest message. Does not implicitly {@link cache.v1.RecoverNamespaceRequest.verify|verify} messages.
+             * @param message RecoverNamespaceRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.RecoverNamespaceRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a RecoverNamespaceRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.RecoverNamespaceRequest & cache.v1.RecoverNamespaceRequest.$Shape} RecoverNamespaceRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.RecoverNamespaceRequest & cache.v1.RecoverNamespaceRequest.$Shape;
+        }
+
+        namespace RecoverNamespaceRequest {
+
+            /** Properties of a RecoverNamespaceRequest. */
+            interface $Properties {
+
+                /** RecoverNamespaceRequest name */
+                name?: (string|null)|undefined;
+
+                /** RecoverNamespaceRequest requestId */
+                requestId?: (string|null)|undefined;
+
+                /** RecoverNamespaceRequest basisIndex */
+                basisIndex?: (number|null)|undefined;
+
+                /** Ends the wait for lost locks instead, although they may still be held. */
+                locks?: (boolean|null)|undefined;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a RecoverNamespaceRequest. */
+            type $Shape = cache.v1.RecoverNamespaceRequest.$Properties;
+        }
+
+        /**
          * Properties of a DeleteNamespaceRequest.
          * @deprecated Use cache.v1.DeleteNamespaceRequest.$Properties instead.
          */
@@ -4492,6 +4682,12 @@ export namespace cache {
             /** The leader's Unix time of the failover in milliseconds; absent if no longer in the history. */
             time?: (number|null)|undefined;
 
+            /** Set if no failover happened, but an outage made lost_count items of these namespaces stale. */
+            staleNamespaces: string[];
+
+            /** What became of durable namespaces: closed, exact, lossy or lost. Empty = as of the others. */
+            durable: string;
+
             /**
              * Creates a new Loss instance using the specified properties.
              * @param [properties] Properties to set
@@ -4550,6 +4746,12 @@ export namespace cache {
 
                 /** The leader's Unix time of the failover in milliseconds; absent if no longer in the history. */
                 time?: (number|null)|undefined;
+
+                /** Set if no failover happened, but an outage made lost_count items of these namespaces stale. */
+                staleNamespaces?: (string[]|null)|undefined;
+
+                /** What became of durable namespaces: closed, exact, lossy or lost. Empty = as of the others. */
+                durable?: (string|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -5399,6 +5601,12 @@ export namespace cache {
             /** Whether hot or large shards are split automatically, and merged again when they are small. */
             autoSplit: boolean;
 
+            /** off, written or synced: after what replicas acknowledge writes of durable namespaces. */
+            journal: string;
+
+            /** Milliseconds that durable namespaces wait for their last replicas; 0 = without limit. */
+            recoveryTimeout: number;
+
             /** The linked clusters that invalidations with Wait.ALL wait for. */
             links: string[];
 
@@ -5469,6 +5677,12 @@ export namespace cache {
 
                 /** Whether hot or large shards are split automatically, and merged again when they are small. */
                 autoSplit?: (boolean|null)|undefined;
+
+                /** off, written or synced: after what replicas acknowledge writes of durable namespaces. */
+                journal?: (string|null)|undefined;
+
+                /** Milliseconds that durable namespaces wait for their last replicas; 0 = without limit. */
+                recoveryTimeout?: (number|null)|undefined;
 
                 /** The linked clusters that invalidations with Wait.ALL wait for. */
                 links?: (string[]|null)|undefined;

@@ -320,6 +320,7 @@ export const cache = $root.cache = (() => {
                 this.voters = [];
                 this.silentVoters = [];
                 this.redisRejections = [];
+                this.recovering = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -344,6 +345,7 @@ export const cache = $root.cache = (() => {
             GetStatusResponse.prototype.silentVoters = $util.emptyArray;
             GetStatusResponse.prototype.copies = null;
             GetStatusResponse.prototype.redisRejections = $util.emptyArray;
+            GetStatusResponse.prototype.recovering = $util.emptyArray;
 
             let $oneOfFields;
 
@@ -415,6 +417,9 @@ export const cache = $root.cache = (() => {
                         writer.uint32(178).string(message.silentVoters[i]);
                 if (message.copies != null && $Object.hasOwnProperty.call(message, "copies"))
                     writer.uint32(184).uint32(message.copies);
+                if (message.recovering != null && message.recovering.length)
+                    for (let i = 0; i < message.recovering.length; ++i)
+                        $root.cache.v1.RecoveringNamespace.encode(message.recovering[i], writer.uint32(242).fork(), _depth + 1).ldelim();
                 if (message.redisRejections != null && message.redisRejections.length)
                     for (let i = 0; i < message.redisRejections.length; ++i)
                         $root.cache.v1.RedisRejections.encode(message.redisRejections[i], writer.uint32(322).fork(), _depth + 1).ldelim();
@@ -592,6 +597,14 @@ export const cache = $root.cache = (() => {
                             message.redisRejections.push($root.cache.v1.RedisRejections.decode(reader, reader.size(), $undefined, _depth + 1));
                             continue;
                         }
+                    case 30: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.recovering && message.recovering.length))
+                                message.recovering = [];
+                            message.recovering.push($root.cache.v1.RecoveringNamespace.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -610,6 +623,135 @@ export const cache = $root.cache = (() => {
             };
 
             return GetStatusResponse;
+        })();
+
+        v1.RecoveringNamespace = (function() {
+
+            const RecoveringNamespace = function (properties) {
+                this.shards = [];
+                this.awaited = [];
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            RecoveringNamespace.prototype.name = "";
+            RecoveringNamespace.prototype.shards = $util.emptyArray;
+            RecoveringNamespace.prototype.awaited = $util.emptyArray;
+            RecoveringNamespace.prototype.locksOnly = false;
+
+            RecoveringNamespace.create = function(properties) {
+                return new RecoveringNamespace(properties);
+            };
+
+            RecoveringNamespace.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.name != null && $Object.hasOwnProperty.call(message, "name") && message.name !== "")
+                    writer.uint32(10).string(message.name);
+                if (message.shards != null && message.shards.length)
+                    writer.uint32(18).uint32s(message.shards);
+                if (message.awaited != null && message.awaited.length)
+                    for (let i = 0; i < message.awaited.length; ++i)
+                        writer.uint32(26).string(message.awaited[i]);
+                if (message.locksOnly != null && $Object.hasOwnProperty.call(message, "locksOnly") && message.locksOnly !== false)
+                    writer.uint32(32).bool(message.locksOnly);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            RecoveringNamespace.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.cache.v1.RecoveringNamespace();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.name = value;
+                            else
+                                delete message.name;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType === 2) {
+                                if (!(message.shards && message.shards.length))
+                                    message.shards = [];
+                                reader.uint32s(message.shards);
+                                continue;
+                            }
+                            if (wireType !== 0)
+                                break;
+                            if (!(message.shards && message.shards.length))
+                                message.shards = [];
+                            message.shards.push(reader.uint32());
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.awaited && message.awaited.length))
+                                message.awaited = [];
+                            message.awaited.push(reader.stringVerify());
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.locksOnly = value;
+                            else
+                                delete message.locksOnly;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return RecoveringNamespace;
         })();
 
         v1.RedisRejections = (function() {
@@ -2906,6 +3048,9 @@ export const cache = $root.cache = (() => {
             NamespaceConfig.prototype.balanceMinBytes = null;
             NamespaceConfig.prototype.maxStepElements = null;
             NamespaceConfig.prototype.keyspaceEvents = null;
+            NamespaceConfig.prototype.trustedOutageAuto = null;
+            NamespaceConfig.prototype.durable = null;
+            NamespaceConfig.prototype.onLoss = null;
             NamespaceConfig.prototype.link = null;
 
             let $oneOfFields;
@@ -3019,6 +3164,24 @@ export const cache = $root.cache = (() => {
             });
 
             // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(NamespaceConfig.prototype, "_trustedOutageAuto", {
+                get: $util.oneOfGetter($oneOfFields = ["trustedOutageAuto"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(NamespaceConfig.prototype, "_durable", {
+                get: $util.oneOfGetter($oneOfFields = ["durable"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(NamespaceConfig.prototype, "_onLoss", {
+                get: $util.oneOfGetter($oneOfFields = ["onLoss"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
             $Object.defineProperty(NamespaceConfig.prototype, "_link", {
                 get: $util.oneOfGetter($oneOfFields = ["link"]),
                 set: $util.oneOfSetter($oneOfFields)
@@ -3101,6 +3264,12 @@ export const cache = $root.cache = (() => {
                     writer.uint32(400).uint64(message.maxStepElements);
                 if (message.keyspaceEvents != null && $Object.hasOwnProperty.call(message, "keyspaceEvents"))
                     writer.uint32(410).string(message.keyspaceEvents);
+                if (message.trustedOutageAuto != null && $Object.hasOwnProperty.call(message, "trustedOutageAuto"))
+                    writer.uint32(480).bool(message.trustedOutageAuto);
+                if (message.durable != null && $Object.hasOwnProperty.call(message, "durable"))
+                    writer.uint32(488).bool(message.durable);
+                if (message.onLoss != null && $Object.hasOwnProperty.call(message, "onLoss"))
+                    writer.uint32(498).string(message.onLoss);
                 if (message.link != null && $Object.hasOwnProperty.call(message, "link"))
                     writer.uint32(546).string(message.link);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
@@ -3395,6 +3564,27 @@ export const cache = $root.cache = (() => {
                                 break;
                             message.keyspaceEvents = reader.stringVerify();
                             message._keyspaceEvents = "keyspaceEvents";
+                            continue;
+                        }
+                    case 60: {
+                            if (wireType !== 0)
+                                break;
+                            message.trustedOutageAuto = reader.bool();
+                            message._trustedOutageAuto = "trustedOutageAuto";
+                            continue;
+                        }
+                    case 61: {
+                            if (wireType !== 0)
+                                break;
+                            message.durable = reader.bool();
+                            message._durable = "durable";
+                            continue;
+                        }
+                    case 62: {
+                            if (wireType !== 2)
+                                break;
+                            message.onLoss = reader.stringVerify();
+                            message._onLoss = "onLoss";
                             continue;
                         }
                     case 68: {
@@ -5305,6 +5495,128 @@ export const cache = $root.cache = (() => {
             return FlushNamespaceRequest;
         })();
 
+        v1.RecoverNamespaceRequest = (function() {
+
+            const RecoverNamespaceRequest = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            RecoverNamespaceRequest.prototype.name = "";
+            RecoverNamespaceRequest.prototype.requestId = "";
+            RecoverNamespaceRequest.prototype.basisIndex = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            RecoverNamespaceRequest.prototype.locks = false;
+
+            RecoverNamespaceRequest.create = function(properties) {
+                return new RecoverNamespaceRequest(properties);
+            };
+
+            RecoverNamespaceRequest.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.name != null && $Object.hasOwnProperty.call(message, "name") && message.name !== "")
+                    writer.uint32(10).string(message.name);
+                if (message.requestId != null && $Object.hasOwnProperty.call(message, "requestId") && message.requestId !== "")
+                    writer.uint32(18).string(message.requestId);
+                if (message.basisIndex != null && $Object.hasOwnProperty.call(message, "basisIndex") && (typeof message.basisIndex === "object" ? message.basisIndex.low || message.basisIndex.high : message.basisIndex !== 0))
+                    writer.uint32(24).uint64(message.basisIndex);
+                if (message.locks != null && $Object.hasOwnProperty.call(message, "locks") && message.locks !== false)
+                    writer.uint32(32).bool(message.locks);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            RecoverNamespaceRequest.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.cache.v1.RecoverNamespaceRequest();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.name = value;
+                            else
+                                delete message.name;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.requestId = value;
+                            else
+                                delete message.requestId;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.basisIndex = value;
+                            else
+                                delete message.basisIndex;
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.locks = value;
+                            else
+                                delete message.locks;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return RecoverNamespaceRequest;
+        })();
+
         v1.DeleteNamespaceRequest = (function() {
 
             const DeleteNamespaceRequest = function (properties) {
@@ -6813,6 +7125,7 @@ export const cache = $root.cache = (() => {
         v1.Loss = (function() {
 
             const Loss = function (properties) {
+                this.staleNamespaces = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -6827,6 +7140,8 @@ export const cache = $root.cache = (() => {
             Loss.prototype.from = null;
             Loss.prototype.keptThrough = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             Loss.prototype.time = null;
+            Loss.prototype.staleNamespaces = $util.emptyArray;
+            Loss.prototype.durable = "";
 
             let $oneOfFields;
 
@@ -6869,6 +7184,11 @@ export const cache = $root.cache = (() => {
                     writer.uint32(56).uint64(message.keptThrough);
                 if (message.time != null && $Object.hasOwnProperty.call(message, "time"))
                     writer.uint32(64).uint64(message.time);
+                if (message.staleNamespaces != null && message.staleNamespaces.length)
+                    for (let i = 0; i < message.staleNamespaces.length; ++i)
+                        writer.uint32(74).string(message.staleNamespaces[i]);
+                if (message.durable != null && $Object.hasOwnProperty.call(message, "durable") && message.durable !== "")
+                    writer.uint32(82).string(message.durable);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -6965,6 +7285,23 @@ export const cache = $root.cache = (() => {
                                 break;
                             message.time = reader.uint64();
                             message._time = "time";
+                            continue;
+                        }
+                    case 9: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.staleNamespaces && message.staleNamespaces.length))
+                                message.staleNamespaces = [];
+                            message.staleNamespaces.push(reader.stringVerify());
+                            continue;
+                        }
+                    case 10: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.durable = value;
+                            else
+                                delete message.durable;
                             continue;
                         }
                     }
@@ -8145,6 +8482,8 @@ export const cache = $root.cache = (() => {
             ClusterSettings.prototype.returnWait = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             ClusterSettings.prototype.autoBalance = false;
             ClusterSettings.prototype.autoSplit = false;
+            ClusterSettings.prototype.journal = "";
+            ClusterSettings.prototype.recoveryTimeout = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             ClusterSettings.prototype.links = $util.emptyArray;
             ClusterSettings.prototype.asOf = null;
 
@@ -8195,6 +8534,10 @@ export const cache = $root.cache = (() => {
                         writer.uint32(98).string(message.links[i]);
                 if (message.asOf != null && $Object.hasOwnProperty.call(message, "asOf"))
                     $root.cache.v1.AsOf.encode(message.asOf, writer.uint32(122).fork(), _depth + 1).ldelim();
+                if (message.journal != null && $Object.hasOwnProperty.call(message, "journal") && message.journal !== "")
+                    writer.uint32(162).string(message.journal);
+                if (message.recoveryTimeout != null && $Object.hasOwnProperty.call(message, "recoveryTimeout") && (typeof message.recoveryTimeout === "object" ? message.recoveryTimeout.low || message.recoveryTimeout.high : message.recoveryTimeout !== 0))
+                    writer.uint32(168).uint64(message.recoveryTimeout);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -8319,6 +8662,24 @@ export const cache = $root.cache = (() => {
                                 message.autoSplit = value;
                             else
                                 delete message.autoSplit;
+                            continue;
+                        }
+                    case 20: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.journal = value;
+                            else
+                                delete message.journal;
+                            continue;
+                        }
+                    case 21: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.recoveryTimeout = value;
+                            else
+                                delete message.recoveryTimeout;
                             continue;
                         }
                     case 12: {

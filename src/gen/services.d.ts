@@ -52,6 +52,7 @@ export declare const adminServiceDefinition: {
   readonly moveMemory: MethodDefinition<typeof cache.v1.MoveMemoryRequest, typeof cache.v1.AdminChange, false, false>;
   readonly setNamespace: MethodDefinition<typeof cache.v1.SetNamespaceRequest, typeof cache.v1.AdminChange, false, false>;
   readonly flushNamespace: MethodDefinition<typeof cache.v1.FlushNamespaceRequest, typeof cache.v1.AdminChange, false, false>;
+  readonly recoverNamespace: MethodDefinition<typeof cache.v1.RecoverNamespaceRequest, typeof cache.v1.AdminChange, false, false>;
   readonly deleteNamespace: MethodDefinition<typeof cache.v1.DeleteNamespaceRequest, typeof cache.v1.AdminChange, false, false>;
   readonly waitEffective: MethodDefinition<typeof cache.v1.WaitEffectiveRequest, typeof cache.v1.WaitEffectiveResponse, false, false>;
   readonly listOperations: MethodDefinition<typeof cache.v1.ListOperationsRequest, typeof cache.v1.ListOperationsResponse, false, false>;

@@ -191,6 +191,15 @@ export const adminServiceDefinition = {
     responseSerialize: (message) => cache.v1.AdminChange.encode(message).finish(),
     responseDeserialize: (bytes) => cache.v1.AdminChange.decode(bytes),
   },
+  recoverNamespace: {
+    path: "/cache.v1.AdminService/RecoverNamespace",
+    requestStream: false,
+    responseStream: false,
+    requestSerialize: (message) => cache.v1.RecoverNamespaceRequest.encode(message).finish(),
+    requestDeserialize: (bytes) => cache.v1.RecoverNamespaceRequest.decode(bytes),
+    responseSerialize: (message) => cache.v1.AdminChange.encode(message).finish(),
+    responseDeserialize: (bytes) => cache.v1.AdminChange.decode(bytes),
+  },
   deleteNamespace: {
     path: "/cache.v1.AdminService/DeleteNamespace",
     requestStream: false,

@@ -18,6 +18,7 @@ export type HealthFacts = {
   };
   /** The regions that in-sync writes do without until they have caught up. */
   readonly leftOut?: readonly string[];
+  readonly recovering?: readonly Recovering[];
   /** The nodes that belong to the cluster, and those of them that do not answer. */
   readonly members: readonly string[];
   readonly silent: readonly string[];
@@ -29,6 +30,13 @@ export type HealthFacts = {
   readonly lostVotes: readonly string[];
   /** The copies that the cluster is told to keep; undefined = not known. */
   readonly copies: number | undefined;
+};
+
+/** A namespace that some shards do not fully serve, because they lost all in-sync replicas. */
+type Recovering = {
+  readonly name: string;
+  readonly awaited: readonly string[];
+  readonly locksOnly: boolean;
 };
 
 export type ClusterHealth = {
@@ -54,6 +62,7 @@ export function healthOf(facts: HealthFacts): ClusterHealth {
   const serve = `${serving} of ${total} shards serve${named(", not ", idle)}`;
   const problems = [
     ...(total === 0 ? [grave("the cluster is not set up yet")] : []),
+    ...(facts.recovering ?? []).map(recoveryProblem),
     ...copyProblems(facts),
     ...regionProblems(facts),
     ...(facts.hasLeader ? [] : [grave("no Raft leader, so changes and failovers are blocked")]),
@@ -68,6 +77,17 @@ export function healthOf(facts: HealthFacts): ClusterHealth {
     summary: [serve, ...texts].join("; "),
     problems: isServing ? texts : [serve, ...texts],
   };
+}
+
+function recoveryProblem({ name, awaited, locksOnly }: Recovering): Problem {
+  const command = `cachectl namespace recover ${name}`;
+  if (locksOnly) {
+    const wait = "grants no locks until the lost ones have expired";
+    return remark(`namespace ${name} ${wait}: \`${command} --locks\` ends the wait`);
+  }
+  if (awaited.length === 0) return grave(`namespace ${name} is being restored from a journal`);
+  const cure = `\`${command}\` ends the wait, and may lose writes`;
+  return grave(`namespace ${name} is closed and waits for ${awaited.join(", ")}: ${cure}`);
 }
 
 function regionProblems({ shards, leftOut = [] }: HealthFacts): Problem[] {

@@ -4,7 +4,7 @@
 import type { Duration } from "../base/time.js";
 import { limits } from "./limits.js";
 import { formatDuration, parseDuration, parseSwitch } from "./quantity.js";
-import type { Settings } from "./settings.js";
+import { type JournalMode, journalModes, type Settings } from "./settings.js";
 
 /** Changes of settings; undefined = unchanged. */
 export type SettingsChange = {
@@ -27,6 +27,8 @@ export type SettingsChange = {
   readonly returnWaitMs?: Duration | undefined;
   /** With leaseMs: the usual lease, to which a slow machine returns. */
   readonly leaseUsualMs?: Duration | undefined;
+  readonly journal?: JournalMode | undefined;
+  readonly recoveryTimeoutMs?: Duration | undefined;
   /** Names separated by commas; empty = none. */
   readonly links?: string | undefined;
 };
@@ -40,6 +42,8 @@ export const clusterSettingNames = [
   "auto_balance",
   "auto_split",
   "return_wait",
+  "journal",
+  "recovery_timeout",
   "links",
   "home",
   "survive",
@@ -61,6 +65,8 @@ export const clusterSettingHelp: Readonly<Record<SettingName, string>> = {
   auto_split: "split hot or large shards automatically",
   return_wait: "how long to wait for a gracefully stopped node before rebuilding its replicas",
   links: "linked clusters that `wait: all` waits for, such as `us,ap`; see `holdfast link`",
+  journal: "durable writes are acknowledged once applied (`off`), `written` to disk, or `synced`",
+  recovery_timeout: "how long durable namespaces wait for their last replicas; `none`: no limit",
   home: "region that hosts the primaries; `none` spreads replicas over all regions",
   survive: "failure domain to survive; `region` keeps one backup outside the home region",
   followers: "read replicas of each shard in every region that has no primary or backup of it",
@@ -107,6 +113,16 @@ const parsers: Readonly<Record<SettingName, Parse>> = {
     const isValid = names.length <= linksMax && names.every((name) => linkNamePattern.test(name));
     const wanted = `a list of up to ${linksMax} names such as us,ap-south-1, or none`;
     return isValid ? { links: names.sort().join(",") } : wanted;
+  },
+  journal: (text) => {
+    const journal = journalModes.find((mode) => mode === text);
+    return journal === undefined ? "off, written or synced" : { journal };
+  },
+  recovery_timeout: (text) => {
+    if (text === "none") return { recoveryTimeoutMs: 0 };
+    const recoveryTimeoutMs = parseDuration(text) ?? 0;
+    const isAllowed = recoveryTimeoutMs >= 1000 && recoveryTimeoutMs <= patienceMsMax;
+    return isAllowed ? { recoveryTimeoutMs } : "a duration from 1s to 24h, or none";
   },
   home: (text) => (text === "" ? "a region, or none" : { home: text === "none" ? "" : text }),
   next_region: (text) => {
@@ -181,6 +197,7 @@ export function isCopies(copies: number): boolean {
 type RegionValues = Pick<Settings, "followers" | "regionPatienceMs"> &
   Readonly<Record<"survive" | "onHomeLost", string> & Record<"home" | "nextRegion", string | null>>;
 type ClusterValues = RegionValues &
+  Pick<Settings, "journal" | "recoveryTimeoutMs"> &
   Pick<
     Settings,
     "leaseMs" | "copies" | "returnWaitMs" | "links" | (keyof Settings & `auto${string}`)
@@ -197,6 +214,10 @@ export function clusterSettingTexts(settings: ClusterValues): Record<string, str
     auto_balance: onOrOff(settings.autoBalance),
     auto_split: onOrOff(settings.autoSplit),
     return_wait: formatDuration(settings.returnWaitMs),
+    journal: settings.journal,
+    recovery_timeout: settings.recoveryTimeoutMs
+      ? formatDuration(settings.recoveryTimeoutMs)
+      : "none",
     links: settings.links || "none",
     ...regionSettingTexts(settings),
   };

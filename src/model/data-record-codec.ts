@@ -41,7 +41,8 @@ export function decodeDataRecord(reader: Reader): DataRecord {
   const key = itemKey.read(reader);
   const value = itemValue.read(reader);
   const stamp = sequence(reader.varint());
-  const { expiresAt, tags, graceMs, sourceVersion, insync, pages } = rareFields.read(reader);
+  const rare = rareFields.read(reader);
+  const { expiresAt, tags, graceMs, sourceVersion, insync, pages, isLoaded } = rare;
   const dedupe = reader.bool() ? decodeDedupe(reader) : undefined;
   return {
     kind: "set",
@@ -56,6 +57,7 @@ export function decodeDataRecord(reader: Reader): DataRecord {
     sourceVersion,
     insync,
     pages,
+    isLoaded,
     dedupe,
   };
 }

@@ -103,6 +103,8 @@ const itemFields = {
   insync: rarely(flag, false),
   /** The pages with the rest of its value; undefined = there are none. */
   pages: rarely(lackable(optional(pagesOf), undefined), undefined, 3),
+  /** Set if a load stored it in a namespace that never evicts; see `trusted_outage=auto`. */
+  isLoaded: rarely(lackable(optional(flag), undefined), undefined, 4),
 };
 export const rareFields = sparse(itemFields);
 /** The flags of the two that are not so rare, for those who write and read them by hand. */
@@ -115,7 +117,8 @@ export const keptFields = sparse(without(itemFields, ["expiresAt", "tags", "insy
 
 /** Whether an item has any of them. By hand, since every write asks: name new ones here, too. */
 export function hasKeptFields(item: ValueOf<typeof keptFields>): boolean {
-  return item.graceMs !== 0 || item.sourceVersion !== 0 || item.pages !== undefined;
+  const { graceMs, sourceVersion, pages, isLoaded } = item;
+  return graceMs !== 0 || sourceVersion !== 0 || pages !== undefined || isLoaded === true;
 }
 
 /** A namespace's settings in one shard. */
@@ -308,6 +311,13 @@ export const dataRecord = union({
    * cluster version 4.
    */
   link: joined(linkedNames, struct({ retainedBytes: counter() })),
+  /** Like `distrust`, but only for tagged and loaded items. Used since cluster version 4. */
+  "distrust-loaded": struct({ namespaces: list(counter<NamespaceId>()) }),
+  /**
+   * Every replica journals these namespaces from here on, whatever its control state says by then
+   * (PROTOCOL §21). Used since cluster version 4.
+   */
+  durable: struct({ namespaces: list(counter<NamespaceId>()) }),
 });
 
 export type DataRecord = ValueOf<typeof dataRecord>;

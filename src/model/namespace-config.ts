@@ -212,7 +212,7 @@ const laterSettings = {
     noneAllowed: true,
     default: 60_000,
     since: 2,
-    help: "longest cluster-wide downtime after which restored items are fresh; `none`: any",
+    help: "longest full outage after which restored items are fresh; `none`: any; or `auto`",
   }),
   origin: choice<OriginReads>("origin", ["none", "read_through"], {
     default: "none",
@@ -329,6 +329,22 @@ const laterSettings = {
     default: "none",
     since: 4,
     help: "what invalidates linked clusters: deletes and invalidations, or also `writes`",
+  }),
+  trustedOutageAuto: toggle("trusted_outage_auto", {
+    default: false,
+    newDefault: true,
+    since: 4,
+    help: "set by `trusted_outage=auto`: `eviction=none` keeps untagged, unloaded items fresh",
+  }),
+  durable: toggle("durable", {
+    default: false,
+    since: 4,
+    help: "journal writes to disk, and recover them if all replicas fail; needs `eviction=none`",
+  }),
+  onLoss: choice<"restore" | "empty">("on_loss", ["restore", "empty"], {
+    default: "restore",
+    since: 4,
+    help: "if a recovery may lack writes: `restore` older data, even deleted, or start `empty`",
   }),
 };
 

@@ -75,9 +75,10 @@ export function configToApi(config: NamespaceConfig): Record<string, string | nu
 
 /** The config as on the command line. Parsing the result gives exactly the same values. */
 export function configTexts(config: NamespaceConfig): Record<string, string> {
-  return Object.fromEntries(
+  const { trusted_outage_auto: _, ...texts } = Object.fromEntries(
     settingRows.map(([key, row]) => [row.name, valueText(row, config[key])]),
   );
+  return config.trustedOutageAuto ? { ...texts, trusted_outage: "auto" } : texts;
 }
 
 function valueText(setting: NamespaceSetting, value: string | number | boolean): string {
@@ -154,6 +155,12 @@ function parseFields(
       if (isAuto || !fields.has("max_bytes_pct")) changes.maxBytesPct = isAuto ? 100 : 0;
       if (isAuto) continue;
     }
+    if (key === "trustedOutageMs") {
+      const isAuto = typeof value === "string" && value.trim().toLowerCase() === "auto";
+      if (isAuto || !fields.has("trusted_outage_auto")) changes.trustedOutageAuto = isAuto;
+      if (isAuto) changes.trustedOutageMs = setting.default;
+      if (isAuto) continue;
+    }
     const read = readValue(setting, value);
     if (read !== undefined) changes[key] = read;
     else problems.push(`${name}: ${shown(value)} is not ${rangeText(setting)}`);
@@ -189,6 +196,12 @@ function findProblems(config: NamespaceConfig): string[] {
   }
   if (config.oneSlot && (config.origin !== "none" || config.writePolicy !== "cache")) {
     problems.push("one_slot: true is not for namespaces with an origin");
+  }
+  if (config.durable && config.eviction !== "none") {
+    problems.push("durable: true needs eviction=none");
+  }
+  if (config.durable && (config.origin !== "none" || config.writePolicy !== "cache")) {
+    problems.push("durable: true is not for namespaces with an origin");
   }
   if (config.originAdaptive && config.originConcurrency === 0) {
     const text = "origin_adaptive: true needs an origin_concurrency, which is the most";

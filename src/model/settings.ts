@@ -14,6 +14,10 @@ import {
 } from "../base/shape.js";
 import type { Duration } from "../base/time.js";
 
+/** After what a replica acknowledges a write of a durable namespace (PROTOCOL §21). */
+export const journalModes = ["off", "written", "synced"] as const;
+export type JournalMode = (typeof journalModes)[number];
+
 /** Cluster-wide settings. Durations are in milliseconds. */
 export const settings = struct({
   /** How long a primary may serve after each confirmation. */
@@ -80,6 +84,9 @@ export const settings = struct({
   autoBalance: since(3, flag, false),
   /** Whether hot or large shards are split without `cachectl shard split`. */
   autoSplit: since(3, flag, false),
+  journal: since(4, word<JournalMode>(journalModes), "written"),
+  /** How long a closed shard waits for the journals of its last replicas; 0 = without limit. */
+  recoveryTimeoutMs: since(4, double(), 120_000),
   /** The targets of this cluster's links, separated by commas (PROTOCOL §20). Empty = none. */
   links: since(4, text(), ""),
 });
@@ -133,6 +140,8 @@ export function settingsForLease(leaseMs: Duration): Settings {
     // A new cluster turns both on when it reaches version 3.
     autoBalance: false,
     autoSplit: false,
+    journal: "written",
+    recoveryTimeoutMs: 120_000,
     links: "",
   };
 }

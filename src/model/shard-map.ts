@@ -20,6 +20,7 @@ import type {
   Epoch,
   Incarnation,
   MapVersion,
+  NamespaceId,
   NodeId,
   Sequence,
   ShardId,
@@ -97,6 +98,58 @@ const merge = struct({
 });
 export type Merge = ValueOf<typeof merge>;
 
+/** Locks that the shard lost in an epoch may still be held, in each namespace for up to a TTL. */
+const lockWait = struct({
+  since: counter<Epoch>(),
+  namespaces: list(struct({ id: counter<NamespaceId>(), ttlMs: counter() })),
+});
+
+/** A replica whose journal has every acknowledged write of the shard's durable namespaces. */
+const recoveryMember = struct({
+  ...memberFields.fields,
+  storeId: text<StoreId>(),
+  /** A journal that ends below this sequence is from before it became a member. */
+  floor: counter<Sequence>(),
+});
+export type RecoveryMember = ValueOf<typeof recoveryMember>;
+
+/** What a node's journal has of a closed shard. */
+const offer = struct({
+  by: member,
+  /** 0 = nothing. */
+  last: counter<Sequence>(),
+  /** Whether it has all slots and namespaces. */
+  isWhole: flag,
+  /** Whether it surely has every acknowledged write. */
+  isExact: flag,
+  /** Whether the node cannot read or replay it at present. */
+  isFailed: flag,
+});
+export type Offer = ValueOf<typeof offer>;
+
+const recovery = struct({
+  /** The entry that closed the shard, or split it while it was closed. */
+  since: counter<Epoch>(),
+  /** Those that were durable then, and have been since. */
+  namespaces: list(counter<NamespaceId>()),
+  offers: list(offer),
+  /** Whether `recovery_timeout` has passed. */
+  isOverdue: flag,
+  /** Whether an operator has given up on the missing members. */
+  isForced: flag,
+});
+
+const restoration = struct({
+  epoch: counter<Epoch>(),
+  /** The first sequence of that epoch. */
+  start: counter<Sequence>(),
+  /** As in the recovery that it ended. */
+  since: counter<Epoch>(),
+  by: member,
+  /** The namespaces whose items were restored. */
+  namespaces: list(counter<NamespaceId>()),
+});
+
 export const shard = struct({
   id: counter<ShardId>(),
   slots: slotRange,
@@ -147,6 +200,14 @@ export const shard = struct({
   idSince: lackable(since(3, optional(counter<Epoch>()), undefined), undefined),
   /** Set if an automatic split made the boundary below it. Only such a one goes by itself. */
   isSplitOff: lackable(since(3, optional(flag), undefined), undefined),
+  /** Set while it grants no locks in some namespaces (PROTOCOL §17). */
+  lockWait: lackable(since(4, optional(lockWait), undefined), undefined),
+  /** Includes the in-sync set unless it is closed; undefined = it has no durable namespace. */
+  recoverySet: lackable(since(4, optional(list(recoveryMember)), undefined), undefined),
+  /** Set while its durable namespaces are closed (PROTOCOL §21). */
+  recovery: lackable(since(4, optional(recovery), undefined), undefined),
+  /** The last cold start that began with recovered data. */
+  restored: lackable(since(4, optional(restoration), undefined), undefined),
 });
 export interface Shard extends ValueOf<typeof shard> {}
 
@@ -201,6 +262,12 @@ export function withoutMember(members: readonly Member[], member: Member): reado
 export function copiesOf(shard: Shard): readonly Member[] {
   const primary = shard.primary === undefined ? [] : [shard.primary];
   return [...primary, ...shard.backups, ...shard.joining];
+}
+
+/** Members of an open shard's recovery set that its primary has yet to remove from it. */
+export function departedOf({ recoverySet, recovery, inSync }: Shard): readonly Member[] {
+  if (recoverySet === undefined || recovery !== undefined) return [];
+  return recoverySet.filter((one) => !hasMember(inSync, one));
 }
 
 /** Members that only follow the shard; see {@link Shard}. */

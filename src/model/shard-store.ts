@@ -216,6 +216,9 @@ export type WalkChunk = {
   readonly done: boolean;
 };
 
+/** `unevictable` items may be the only copy of their data: they are dirty, or `eviction=none`. */
+export type ItemClass = "unevictable" | "evictable" | "durable";
+
 /** One above the greatest hash, since hashes are unsigned integers of 32 bits. */
 export const walkEnd = 2 ** 32;
 
@@ -354,7 +357,17 @@ export type ShardStore = {
    */
   walk(from: number, maxBytes: number, other?: HeldRange, room?: Uint8Array): WalkChunk;
   /** As {@link walk}, with dead items that are not freed yet: a rewind may revive them. */
-  walkAll(from: number, maxBytes: number, room?: Uint8Array): WalkChunk;
+  walkAll(from: number, maxBytes: number, room?: Uint8Array, only?: ItemClass): WalkChunk;
+  /** Removes the evictable items with pages, after a restore that may have missed some pages. */
+  dropEvictableCollections(): void;
+  /** The namespaces that replicas journal, by the last `durable` record, in ascending order. */
+  readonly durable: readonly NamespaceId[];
+  /** The namespaces that may have items here, dead or alive. */
+  populated(): readonly NamespaceId[];
+  /** After a split or merge: moves up to `max` items here. True = none waits any more. */
+  receiveWaiting(max: number): boolean;
+  /** How many items of these namespaces are stale by a soft invalidation; none = no entry. */
+  countStale(ids: ReadonlySet<NamespaceId>): ReadonlyMap<NamespaceId, number>;
   /** The keys of live items from hash `from` on. Never splits a hash. */
   keys(namespace: NamespaceId, from: number, query: KeyQuery, now: ShardTime): KeyPage;
   /**
@@ -378,7 +391,7 @@ export type ShardStore = {
    * All state that belongs to no single key: configs, generations, tag, key and namespace stamps,
    * floors, dedupe rows, load leases. The format is private to this engine.
    */
-  exportTables(): Uint8Array;
+  exportTables(only?: "durable"): Uint8Array;
   /**
    * Undoes the effect of the records after `sequence` on state that belongs to no single key,
    * except what another copy's tables replace. Then apply the common records and import those

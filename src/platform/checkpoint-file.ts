@@ -156,6 +156,8 @@ async function fill(file: FileHandle, at: number, bytes: Buffer): Promise<Buffer
 }
 
 async function writeParts(path: string, parts: Iterator<Uint8Array>): Promise<void> {
+  // Only the checkpoint of a node's latest process is ever used, so the old one just takes space.
+  await rm(path, { force: true });
   const aside = `${path}.new`;
   const file = await open(aside, "w");
   try {

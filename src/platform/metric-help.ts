@@ -88,6 +88,8 @@ export const metricHelp: Readonly<Record<string, string>> = {
   holdfast_unflushed_items: "Write-behind items not yet flushed to the origin.",
   holdfast_unflushed_refused_items:
     "Write-behind items rejected by the origin; see cachectl origin failed.",
+  holdfast_namespaces_closed: "Durable namespaces that wait for recovery in some shard.",
+  holdfast_journal_errors_total: "Failed writes and syncs of the journal.",
   holdfast_voters_missing: "Raft voters that are unreachable or cannot vote.",
 };
 

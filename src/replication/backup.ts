@@ -81,6 +81,8 @@ export class Backup {
   /** Whether the acknowledgement can wait for the next tick, and the bytes that it stands for. */
   #ackWaits = false;
   #unackedBytes = 0;
+  /** Whether the resume waits for the journal, since the primary counts it as an ack. */
+  #isResumeHeld = false;
 
   /** Starts to follow: reports the copy's position. */
   constructor(options: BackupOptions) {
@@ -93,6 +95,8 @@ export class Backup {
       ...options,
       ask: (fetch) => this.#send({ kind: "rewind-fetch", ...this.#head(), ...fetch }),
     });
+    // ⚑ partial-backup-resynchronizes
+    if (options.copy.isPartial) this.#needsFull = "partial-checkpoint";
     this.#resume(options.now);
   }
 
@@ -186,9 +190,17 @@ export class Backup {
     const copy = this.#copy;
     if (!this.#ackDue || this.staged || !copy.complete) return false;
     if (append.round !== this.#rounds.round || lastOf(append) !== copy.last) return false;
+    // ⚑ answer-awaits-the-journal
+    if (!copy.isJournaled()) return false;
     if (!this.#ackWaits) this.#unackedBytes = 0;
     this.#ackDue = false;
     return true;
+  }
+
+  /** The journal allows more acknowledgements. */
+  journalAdvanced(now: Instant): void {
+    if (this.#isResumeHeld) this.#sendResume(now);
+    else if (this.#resumedAt === undefined) this.#served();
   }
 
   /** Sends the acknowledgement that is due. */
@@ -200,15 +212,19 @@ export class Backup {
     const { staging } = this.#rewind;
     // A rewinding copy acks only what both lineages share, nothing of the new epoch.
     // ⚑ rewind-acks-common
-    const sequence = staging === undefined ? copy.last : staging.common;
+    const applied = staging === undefined ? copy.last : staging.common;
+    // ⚑ ack-awaits-the-base
+    const isReady = copy.journal.isReady;
+    // ⚑ ack-awaits-the-journal
+    const sequence = isReady ? copy.journal.safeThrough(applied) : noSequence;
     this.#send({
       kind: "ack",
       shard: this.#shard.id,
       epoch: this.#shard.epoch,
       round: this.#rounds.round,
       sequence,
-      staged: staging?.last ?? sequence,
-      cursor: copy.cursor,
+      staged: staging?.last ?? applied,
+      cursor: isReady ? copy.cursor : walkEnd - 1,
     });
   }
 
@@ -448,6 +464,7 @@ export class Backup {
    */
   #served(canWait = false): void {
     this.#resumedAt = undefined;
+    this.#isResumeHeld = false;
     this.#ackWaits = canWait && (this.#ackWaits || !this.#ackDue);
     this.#ackDue = true;
   }
@@ -502,6 +519,9 @@ export class Backup {
   #sendResume(now: Instant): void {
     const copy = this.#copy;
     this.#resumedAt = now;
+    // ⚑ resume-awaits-the-journal
+    this.#isResumeHeld = !copy.isJournaled();
+    if (this.#isResumeHeld) return;
     this.#send({
       kind: "resume",
       ...this.#head(),

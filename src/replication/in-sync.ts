@@ -5,6 +5,7 @@ import { after, type Duration, type Instant } from "../base/time.js";
 import type { Sequence } from "../model/ids.js";
 import {
   copiesOf,
+  departedOf,
   expectationOf,
   hasMember,
   type Member,
@@ -86,7 +87,7 @@ export class InSyncSet {
 
   /** Whether no copy is about to enter or to leave. */
   get isSettled(): boolean {
-    return !this.unresolved && this.#candidates.length === 0;
+    return !this.unresolved && this.#candidates.length + departedOf(this.#shard).length === 0;
   }
 
   /** Takes the shard's newer record, which resolves proposals under older ones. */
@@ -167,7 +168,8 @@ export class InSyncSet {
     const wanted = this.#wanted(view);
     const unresolved = this.#unresolved;
     if (unresolved === undefined) {
-      if (sameMembers(wanted, this.committed)) return undefined;
+      const isSame = sameMembers(wanted, this.committed);
+      if (isSame && departedOf(this.#shard).length === 0) return undefined;
       const expect = expectationOf(this.#shard);
       const repeatAt = after(now, this.#repeatMs);
       this.#unresolved = { expect, members: [...wanted], sets: [wanted], repeatAt };
@@ -188,8 +190,11 @@ export class InSyncSet {
 
   #recount(): readonly Member[] {
     const candidates = this.#candidates.map(({ member }) => member);
+    // A recovery would take their journals for complete.
+    // ⚑ departed-members-count
+    const departed = departedOf(this.#shard);
     this.#needed = withoutMember(
-      [...this.committed, ...this.#proposed(), ...candidates],
+      [...this.committed, ...this.#proposed(), ...candidates, ...departed],
       this.#self,
     );
     return this.#needed;

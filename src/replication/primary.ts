@@ -13,7 +13,7 @@ import {
   nextSequence,
   noSequence,
 } from "../model/sequence.js";
-import { hasMember, type Member, type Shard, sameMember } from "../model/shard-map.js";
+import { departedOf, hasMember, type Member, type Shard, sameMember } from "../model/shard-map.js";
 import { walkEnd } from "../model/shard-store.js";
 import { sendTables } from "./catch-up.js";
 import type { CatchUpPacer } from "./catch-up-pacer.js";
@@ -100,6 +100,8 @@ export class Primary {
     this.#feeder = new Feeder(shard, feeding);
     this.#feeder.configure(shard, now);
     this.#log({ kind: "epoch", epoch: shard.epoch }, this.#start, now);
+    // ⚑ partial-primary-supersedes
+    if (copy.isPartial) copy.supersedeOthers();
     this.#count();
   }
 
@@ -149,6 +151,8 @@ export class Primary {
     this.#inSync.configure(shard);
     for (const member of this.#feeder.configure(shard, now)) this.#inSync.dropCandidate(member);
     this.#count();
+    // Writes wait for this proposal.
+    if (departedOf(shard).length > 0) this.#tendInSync(now);
     const isCopy = (member: Member) => this.#feeder.progressOf(member) !== undefined;
     // ⚑ early-resume-is-answered
     for (const one of this.#early.take(isCopy, now)) this.receiveResume(one.from, one.resume, now);
@@ -349,10 +353,16 @@ export class Primary {
     if (!answered) this.#outbox.drop(from, fetch, "released");
   }
 
+  /** The journal allows more acknowledgements. */
+  journalAdvanced(): void {
+    this.#count();
+  }
+
   /** Sends everything that the copies may be sent now. */
   pump(now: Instant): void {
-    // Plain sets leave this for the end of their turn.
-    if (this.#acked < this.#copy.last && this.#inSync.isAlone) this.#count();
+    // Plain sets leave this for the end of their turn, and so does the journal.
+    const isOwnTurn = this.#inSync.isAlone || this.#copy.store.durable.length > 0;
+    if (this.#acked < this.#copy.last && isOwnTurn) this.#count();
     this.#feeder.pump(now);
   }
 
@@ -445,7 +455,9 @@ export class Primary {
 
   /** Recomputes `acked`, and completes a release that no longer waits for anything. */
   #count(): void {
-    const acked = this.#inSync.ackedByAll(this.#copy.last, this.#ackedBy);
+    // ⚑ primary-awaits-its-journal
+    const own = this.#copy.journal.safeThrough(this.#copy.last);
+    const acked = this.#inSync.ackedByAll(own, this.#ackedBy);
     if (acked > this.#acked) {
       assertNotReleased(this.#released, "an acknowledgement");
       this.#acked = acked;

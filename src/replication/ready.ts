@@ -41,6 +41,8 @@ export type FullReason =
   | "log-too-short"
   /** The rewind would set aside more than allowed. */
   | "staging-too-large"
+  /** It was restored without some of its evictable items. */
+  | "partial-checkpoint"
   /** A record could not be applied: an alarm. */
   | "cannot-apply";
 

@@ -20,6 +20,7 @@ import { Backup, type RoundCounter } from "./backup.js";
 import { type CatchUpPace, CatchUpPacer } from "./catch-up-pacer.js";
 import { owned } from "./codec.js";
 import { Contacts } from "./contacts.js";
+import type { CopyJournal } from "./copy-journal.js";
 import { Fence } from "./fencing.js";
 import { isLost, lostRanges, sharedWithReader } from "./lineage.js";
 import { LogMemory } from "./log-memory.js";
@@ -35,7 +36,7 @@ import type {
   Send,
 } from "./ready.js";
 import type { RecordWindow } from "./replication-log.js";
-import { partsOf, type RestoredCopy, restoreInto } from "./sealed-copy.js";
+import { partsOf, type RestoredCopy, restoreInto, type SealedParts } from "./sealed-copy.js";
 import { type ReplicationSettings, type ResolvedSettings, resolveSettings } from "./settings.js";
 import { ShardCopy } from "./shard-copy.js";
 
@@ -56,6 +57,10 @@ export type ReplicaOptions = {
   readonly merged?: MergedCopy | undefined;
   /** The copy as the node's process before this one left it; the store has its items. */
   readonly restored?: { readonly copy: RestoredCopy; readonly now: Instant } | undefined;
+  /** After a recovery: the shard's time now. `store` already has the durable items. */
+  readonly recovered?: Omit<MergedCopy, "merge"> | undefined;
+  /** Default: nothing is journaled. */
+  readonly journal?: CopyJournal;
   /** Shared with the process's earlier copies of the shard, whose messages may still arrive. */
   readonly rounds?: RoundCounter | undefined;
   /** Shared by all replicas of a process; without it, catch-up has no speed limit. */
@@ -100,12 +105,13 @@ export class Replica {
     this.#pacer = options.pacer ?? new CatchUpPacer(unlimited);
     this.#contacts = options.contacts ?? new Contacts();
     this.#regionOf = options.regionOf ?? (() => undefined);
-    this.#copy = new ShardCopy(options.self, options.store, {
-      recordsMax: this.#settings.logRecordsMax,
-      memory: options.logMemory ?? new LogMemory(),
-    });
+    const memory = options.logMemory ?? new LogMemory();
+    const log = { recordsMax: this.#settings.logRecordsMax, memory };
+    this.#copy = new ShardCopy(options.self, options.store, log, options.journal);
     if (options.origin !== undefined) this.#copy.inherit(options.origin.#copy);
-    const { merged, restored } = options;
+    const { merged, restored, recovered } = options;
+    this.#copy.isRecovered = recovered !== undefined;
+    if (recovered !== undefined) this.#copy.clock.beginAt(recovered.time, recovered.now);
     if (merged !== undefined) this.#copy.beginMerged(merged.merge, merged);
     if (restored !== undefined) restoreInto(this.#copy, restored.copy, restored.now);
   }
@@ -115,7 +121,7 @@ export class Replica {
    * acknowledges nothing any more, and is not configured again. Returns its parts; undefined when
    * it is not worth keeping.
    */
-  seal(now: Instant): Generator<Uint8Array> | undefined {
+  seal(now: Instant): SealedParts | undefined {
     const isWhole = this.#role !== "none" && this.#copy.complete && !this.position().staged;
     this.#role = "none";
     this.#primary = undefined;
@@ -248,8 +254,15 @@ export class Replica {
     return isPrimarys && this.#backup?.yieldAck(append) === true;
   }
 
+  /** Call it when the journal has become ready, or has synced something. */
+  journalAdvanced(now: Instant): void {
+    this.#primary?.journalAdvanced();
+    this.#backup?.journalAdvanced(now);
+  }
+
   /** Sends what is due, and returns the other work to do now; undefined = none. */
   ready(): ReplicaReady | undefined {
+    this.#copy.journal.flush();
     if (this.#now !== undefined) this.#primary?.pump(this.#now);
     this.#backup?.pump();
     return this.#outbox.drain();
@@ -302,6 +315,11 @@ export class Replica {
 
   changeSettings(settings: ReplicationSettings): void {
     this.#settings = resolveSettings(settings);
+  }
+
+  /** See {@link ShardCopy.isPartial}. */
+  get isPartial(): boolean {
+    return this.#copy.isPartial;
   }
 
   /** See {@link ShardCopy.beganStale}. */

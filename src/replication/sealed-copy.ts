@@ -2,7 +2,7 @@
 // replica resumes as if it had been disconnected. Data is streamed in small parts, so that memory
 // use does not double.
 
-import { DecodeError, Reader } from "../base/binary.js";
+import { Reader } from "../base/binary.js";
 import {
   bytes,
   counter,
@@ -18,7 +18,7 @@ import type { Instant } from "../base/time.js";
 import type { Epoch, Sequence, ShardId, ShardTime } from "../model/ids.js";
 import { itemRun } from "../model/item-run.js";
 import { noSequence, streamSequence } from "../model/sequence.js";
-import { type ShardStore, walkEnd } from "../model/shard-store.js";
+import { type ItemClass, walkEnd } from "../model/shard-store.js";
 import { lineage as lineageShape } from "./lineage.js";
 import type { ShardCopy } from "./shard-copy.js";
 import { decodeStreamRecord } from "./stream-record.js";
@@ -37,7 +37,7 @@ const head = struct({
   outageMs: optional(counter()),
 });
 
-const part = message(
+export const part = message(
   union({
     copy: head,
     tables: struct({ bytes }),
@@ -50,18 +50,27 @@ const part = message(
     }),
     /** The copy is whole. */
     end: struct({ items: counter() }),
+    /** The copy has all but its evictable items, which may follow. Since cluster version 4. */
+    pause: struct({ items: counter(), isPartial: flag }),
+    /** The evictable items of a paused copy follow. */
+    resume: struct({ shard: counter<ShardId>() }),
   }),
 );
 
-type Head = ValueOf<typeof head>;
-type Records = Extract<ReturnType<typeof part.decode>, { kind: "records" }>;
+export type Head = ValueOf<typeof head>;
+export type Records = Extract<ReturnType<typeof part.decode>, { kind: "records" }>;
 
 /** The state with which a new process begins a copy, beside its store. */
 export type RestoredCopy = Head & {
   readonly log: Records;
   /** How many invalid items were left out; see model/invalid-items.ts. */
   readonly dropped: number;
+  /** See {@link ShardCopy.isPartial}. */
+  readonly isPartial: boolean;
 };
+
+/** A sealed copy, part after part. Write either `whole`, or `essential` and later `evictable`. */
+export type SealedParts = Record<"whole" | "essential" | "evictable", Generator<Uint8Array>>;
 
 /** Bytes of a part, about. */
 const partBytes = 256 * 1024;
@@ -71,8 +80,34 @@ const partRoom = partBytes + 16 * 1024;
 const recordsMax = 4096;
 const recordBytesMax = 1024 * 1024;
 
-/** Everything of a sealed copy, part after part. */
-export function* partsOf(shard: ShardId, copy: ShardCopy, now: Instant): Generator<Uint8Array> {
+export function partsOf(shard: ShardId, copy: ShardCopy, now: Instant): SealedParts {
+  let items = 0;
+  function* itemParts(only?: ItemClass): Generator<Uint8Array> {
+    const room = new Uint8Array(partRoom);
+    for (let at = 0; at < walkEnd; ) {
+      // ⚑ sealed-with-the-dead
+      const chunk = copy.store.walkAll(at, partBytes, room, only);
+      items += chunk.items.length;
+      yield part.encode({ kind: "items", items: chunk.items }, chunk.items.bytes.length + 16);
+      at = chunk.to;
+    }
+  }
+  function* leading(only?: ItemClass): Generator<Uint8Array> {
+    yield* headParts(shard, copy, now);
+    yield* itemParts(only);
+    yield part.encode(newestRecords(copy));
+    const { isPartial } = copy;
+    yield part.encode(only ? { kind: "pause", items, isPartial } : { kind: "end", items });
+  }
+  function* evictable(): Generator<Uint8Array> {
+    yield part.encode({ kind: "resume", shard });
+    yield* itemParts("evictable");
+    yield part.encode({ kind: "end", items });
+  }
+  return { whole: leading(), essential: leading("unevictable"), evictable: evictable() };
+}
+
+function* headParts(shard: ShardId, copy: ShardCopy, now: Instant): Generator<Uint8Array> {
   const { lineage, last, splitAt, namesFrom, outageMs, store } = copy;
   const time = copy.clock.now(now);
   const led = [...copy.led];
@@ -91,17 +126,6 @@ export function* partsOf(shard: ShardId, copy: ShardCopy, now: Instant): Generat
   for (let at = 0; at < tables.length; at += partBytes) {
     yield part.encode({ kind: "tables", bytes: tables.subarray(at, at + partBytes) });
   }
-  const room = new Uint8Array(partRoom);
-  let items = 0;
-  for (let at = 0; at < walkEnd; ) {
-    // ⚑ sealed-with-the-dead
-    const chunk = store.walkAll(at, partBytes, room);
-    items += chunk.items.length;
-    yield part.encode({ kind: "items", items: chunk.items }, partRoom);
-    at = chunk.to;
-  }
-  yield part.encode(newestRecords(copy));
-  yield part.encode({ kind: "end", items });
 }
 
 function newestRecords({ log }: ShardCopy): Records {
@@ -122,6 +146,8 @@ export function restoreInto(copy: ShardCopy, from: RestoredCopy, now: Instant): 
   const { log } = copy;
   copy.clock.beginAt(from.time, now);
   copy.startAt(from.lineage, from.last, walkEnd);
+  if (from.isPartial) copy.store.dropEvictableCollections();
+  copy.isPartial = from.isPartial;
   copy.store.complete(from.last);
   log.reset(from.log.floor);
   let tagChangedAt = noSequence;
@@ -138,94 +164,4 @@ export function restoreInto(copy: ShardCopy, from: RestoredCopy, now: Instant): 
   copy.splitAt = from.splitAt;
   for (const epoch of from.led) copy.led.add(epoch);
   copy.outageMs = from.outageMs;
-}
-
-/** Puts copies together again from their parts. */
-export class CopyReader {
-  readonly #open: (shard: ShardId) => ShardStore | undefined;
-  readonly #done: (store: ShardStore, copy: RestoredCopy) => void;
-  #store: ShardStore | undefined;
-  #head: Head | undefined;
-  #tables: Uint8Array[] = [];
-  #log: Records = { kind: "records", floor: noSequence, records: [] };
-  #items = 0;
-  #dropped = 0;
-
-  /**
-   * @param open an empty store for the shard; undefined = its copy is not wanted
-   * @param done hears of every copy that is whole
-   */
-  constructor(
-    open: (shard: ShardId) => ShardStore | undefined,
-    done: (store: ShardStore, copy: RestoredCopy) => void,
-  ) {
-    this.#open = open;
-    this.#done = done;
-  }
-
-  /**
-   * Takes the next part, and keeps none of its bytes.
-   * @throws {DecodeError} when it is none, or not the next
-   */
-  take(encoded: Uint8Array): void {
-    const next = part.decode(encoded);
-    if (next.kind === "copy") {
-      this.#begin(next);
-      return;
-    }
-    const store = this.#store;
-    if (store === undefined) return;
-    switch (next.kind) {
-      case "tables":
-        this.#tables.push(next.bytes.slice());
-        return;
-      case "items":
-        this.#importTables(store);
-        store.seed(next.items);
-        this.#items += next.items.length;
-        this.#dropped += next.items.dropped;
-        return;
-      case "records":
-        this.#log = part.decode(encoded.slice()) as Records;
-        return;
-      case "end":
-        if (this.#items + this.#dropped !== next.items)
-          throw new DecodeError("the replica's checkpoint is missing items");
-        this.#end(store);
-    }
-  }
-
-  /** Skips the rest of the copy that is being read, and leaves its store alone. */
-  skip(): void {
-    this.#store = undefined;
-  }
-
-  #begin(next: Head): void {
-    if (this.#store !== undefined) throw new DecodeError("the replica's checkpoint is truncated");
-    this.#store = this.#open(next.shard);
-    this.#head = next;
-    this.#tables = [];
-    this.#items = 0;
-    this.#dropped = 0;
-  }
-
-  /** The tables come first: they name the namespaces of the items. */
-  #importTables(store: ShardStore): void {
-    if (this.#tables.length === 0) return;
-    const length = this.#tables.reduce((sum, one) => sum + one.length, 0);
-    const tables = new Uint8Array(length);
-    let at = 0;
-    for (const one of this.#tables) {
-      tables.set(one, at);
-      at += one.length;
-    }
-    this.#tables = [];
-    store.importTables(tables);
-  }
-
-  #end(store: ShardStore): void {
-    const copy = this.#head;
-    this.#store = undefined;
-    if (copy !== undefined) this.#done(store, { ...copy, log: this.#log, dropped: this.#dropped });
-  }
 }

@@ -8,6 +8,7 @@ import type { Epoch, Sequence, ShardTime } from "../model/ids.js";
 import { noSequence } from "../model/sequence.js";
 import type { Member, Merge, Shard } from "../model/shard-map.js";
 import { type ShardStore, walkEnd } from "../model/shard-store.js";
+import { type CopyJournal, noJournal } from "./copy-journal.js";
 import { type Lineage, lineageAt, lineageWith } from "./lineage.js";
 import type { StreamRecord } from "./message.js";
 import { type LogOptions, ReplicationLog } from "./replication-log.js";
@@ -22,6 +23,7 @@ export class ShardCopy {
   readonly store: ShardStore;
   readonly log: ReplicationLog;
   readonly clock = new ShardClock();
+  readonly journal: CopyJournal;
   lineage: Lineage = [];
   last: Sequence = noSequence;
   cursor = 0;
@@ -46,11 +48,20 @@ export class ShardCopy {
    * of a follower, or of a primary that missed the epoch in which a follower took over.
    */
   beganStale = false;
+  /**
+   * Whether it lacks evictable items that other copies at its sequence may have, because its
+   * checkpoint was cut short or did not fit into memory.
+   */
+  isPartial = false;
+  /** Whether the store has the recovered items with which the shard's cold start begins. */
+  isRecovered = false;
 
-  constructor(self: Member, store: ShardStore, log: LogOptions) {
+  constructor(self: Member, store: ShardStore, log: LogOptions, journal = noJournal) {
     this.self = self;
     this.store = store;
     this.log = new ReplicationLog(log, noSequence);
+    this.journal = journal;
+    journal.attach(this);
   }
 
   /** Whether it holds every item of its sequence. */
@@ -78,12 +89,16 @@ export class ShardCopy {
     // The first primary after an outage says so at once.
     else this.outageMs = undefined;
     if (kind === "split") this.splitAt = sequence;
-    this.log.push(entry, { previous: this.last, unnamed });
+    const previous = this.last;
+    this.log.push(entry, { previous, unnamed });
     this.last = sequence;
+    this.journal.applied(entry, previous);
   }
 
   /** Drops the records after `sequence`; the caller must correct the store. */
   truncateAfter(sequence: Sequence): void {
+    // ⚑ rewind-restarts-the-journal
+    this.journal.abandon();
     this.log.truncateAfter(sequence);
     this.lineage = lineageAt(this.lineage, sequence);
     this.last = sequence;
@@ -91,6 +106,7 @@ export class ShardCopy {
 
   /** Forgets everything. Only for a copy that is in no in-sync set, and for a cold start. */
   clear(): void {
+    this.journal.abandon();
     this.store.clear();
     this.#forget();
   }
@@ -106,9 +122,17 @@ export class ShardCopy {
       staleEpoch !== undefined && this.lineage.every(({ epoch }) => epoch < staleEpoch);
     const cold = shard.beginning === "cold";
     if (!cold && this.lineage.at(0)?.epoch === shard.coldEpoch) return;
-    this.clear();
+    if (!this.isRecovered) this.clear();
+    this.isRecovered = false;
     const missed = { epoch: shard.coldEpoch, start: noSequence, inherited: noSequence };
     this.startAt(cold ? [] : [missed], noSequence, walkEnd);
+  }
+
+  /** A partial copy has begun an epoch: its items count now, so no other copy may continue. */
+  supersedeOthers(): void {
+    this.isPartial = false;
+    this.splitAt = this.last;
+    this.namesFrom = this.last;
   }
 
   /** Begins as a part of a copy whose shard was split, at the same position. */
@@ -117,6 +141,7 @@ export class ShardCopy {
     this.startAt(from.lineage, from.last, from.cursor);
     this.log.follow(from.log, inheritedRecordsMax);
     this.splitAt = from.splitAt;
+    this.isPartial = from.isPartial;
   }
 
   /** Begins as the copy that a merge makes. It shares no past with any copy of the parts. */
@@ -139,6 +164,8 @@ export class ShardCopy {
    * it did.
    */
   beginAnew(): boolean {
+    this.journal.retain();
+    this.journal.abandon();
     const isKept = this.complete && this.last > noSequence && this.store.setAside();
     if (!isKept) this.store.clear();
     this.#forget();
@@ -147,8 +174,16 @@ export class ShardCopy {
 
   #forget(): void {
     this.led.clear();
+    this.isPartial = false;
     this.startAt([], noSequence, 0);
     this.sweepable = noSequence;
+  }
+
+  /** Whether its position counts as an acknowledgement: its journal has everything, too. */
+  isJournaled(): boolean {
+    const { journal, last } = this;
+    journal.flush();
+    return journal.isReady && journal.safeThrough(last) === last;
   }
 
   /** The walk has reached a cursor; at its end the copy is complete. */

@@ -202,6 +202,9 @@ export class Staging {
     const tables = this.#tables;
     assert(tables !== undefined && this.complete, "a switch before the fetch horizon");
     copy.truncateAfter(this.common);
+    // Until the end of the switch, the journal must not take the store for a whole one.
+    const { cursor } = copy;
+    copy.cursor = 0;
     // ⚑ rewind-takes-back-tags
     copy.store.giveUpAfter(this.common);
     for (const { name } of this.#answers) copy.store.remove(name);
@@ -219,6 +222,7 @@ export class Staging {
       next = this.#installUpTo(entry.sequence, next, copy);
     }
     if (!imported) importTables();
+    copy.cursor = cursor;
   }
 
   /** Installs answers from `next` on that were read up to `sequence`. Returns the new `next`. */

@@ -41,6 +41,9 @@ const config = fc.record({
   staleIfCutOff: fc.boolean(),
   balance: fc.constantFrom("manual", "auto"),
   oneSlot: fc.boolean(),
+  trustedOutageAuto: fc.boolean(),
+  durable: fc.boolean(),
+  onLoss: fc.constantFrom("restore", "empty"),
   keyspaceEvents: fc.constantFrom("none", "Ex"),
   import: fc.constantFrom("none", "following", "finished"),
 });
@@ -64,6 +67,7 @@ const contents: { [K in Command["kind"]]: Record<string, fc.Arbitrary<unknown>> 
       autoVoters: fc.option(fc.boolean(), { nil: undefined }),
       autoBalance: fc.boolean(),
       autoSplit: fc.boolean(),
+      journal: fc.constantFrom("off", "written", "synced"),
       leaseGoalMs: goal,
       home: text,
       survive: fc.constantFrom("zone", "region"),
@@ -171,6 +175,25 @@ const contents: { [K in Command["kind"]]: Record<string, fc.Arbitrary<unknown>> 
     expectVersions: fc.array(fc.nat(), { maxLength: 2 }),
     reason: text,
   },
+  "raise-lock-ttl": { name: fc.string(), ttlMs: fc.nat() },
+  "end-lock-wait": { since: fc.nat(), ttlMs: fc.nat() },
+  "report-stale": {
+    shard: fc.nat(),
+    epoch: fc.nat(),
+    namespaces: fc.array(fc.string()),
+    items: fc.nat(),
+  },
+  offer: {
+    by: member,
+    items: fc.array(
+      fc.record({
+        ...{ shard: fc.nat(), since: fc.nat(), last: fc.nat(), isWhole: fc.boolean() },
+        ...{ isIntact: fc.boolean(), isFailed: fc.boolean(), isOverdue: fc.boolean() },
+      }),
+    ),
+  },
+  restore: { shard: fc.nat(), since: fc.nat(), by: member },
+  "recover-namespace": { name: fc.string(), locks: fc.boolean() },
   "apply-policy": {
     settings: fc.record({ leaseMs: counter, copies: counter, autoUpgrade: fc.boolean() }),
     namespaces: items({ name: text, config }),

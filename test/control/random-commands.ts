@@ -19,10 +19,19 @@ import {
 import { roles } from "../../src/model/user.js";
 import { registerOf } from "./machine.js";
 
+/** These need closed shards or lost locks, which only the simulator's workloads produce. */
+type Simulated =
+  | "raise-lock-ttl"
+  | "end-lock-wait"
+  | "report-stale"
+  | "offer"
+  | "restore"
+  | "recover-namespace";
+
 /** One step of a sequence, before it is resolved. */
 export type Step = {
   /** Policies have their own generator, in apply-policy.test.ts. */
-  readonly kind: Exclude<Command["kind"], "apply-policy">;
+  readonly kind: Exclude<Command["kind"], "apply-policy" | Simulated>;
   /** Free choices, each taken modulo what there is to choose from. */
   readonly choices: readonly number[];
   /** Makes the expectation of every item stale. */

@@ -7,6 +7,7 @@ import { createCacheEngine } from "../../src/cache/cache-engine.js";
 import { Origins } from "../../src/control/origin/origins.js";
 import { type ControlState, initialControlState } from "../../src/control/state/control-state.js";
 import { HotKeys } from "../../src/driver/hot-keys/hot-keys.js";
+import { type JournalSurroundings, ShardJournal } from "../../src/driver/journal/shard-journal.js";
 import { LongSteps } from "../../src/driver/shard/long-steps.js";
 import { RoomWaits } from "../../src/driver/shard/room-waits.js";
 import type { Executed } from "../../src/driver/shard/shard-call.js";
@@ -115,6 +116,14 @@ export function loneDriver(parts: Partial<ShardDriverOptions>): ShardDriver {
     hotKeys: new HotKeys(() => 0),
     origins: new Origins(new Random(1)),
     loadEnds: { report: () => undefined },
+    locks: { admit: (request) => request },
+    submit: () => undefined,
+    state: () => initialControlState,
+    journals: {
+      // It has no durable namespace, so its journal uses nothing.
+      open: (onChange) => new ShardJournal({} as JournalSurroundings, onChange),
+      now: () => instant(0),
+    },
     trustsOutages: false,
     hasLease: () => true,
     mapVersion: () => mapVersion(5),

@@ -71,7 +71,7 @@ it("takes a file that was cut for none", async () => {
   expect(store.damage).toBe("the file is truncated");
 });
 
-it("keeps the old file when a new one cannot be finished", async () => {
+it("frees the old file's space first, and leaves nothing of an unfinished one", async () => {
   await write("old", "old summary");
   const store = await openCheckpoints(folder);
   function* parts(): Generator<Uint8Array> {
@@ -80,8 +80,7 @@ it("keeps the old file when a new one cannot be finished", async () => {
   }
   const error = await new Promise((done) => store.write(parts(), done));
   expect(error).toEqual({ message: "out of luck" });
-  expect(summaryOf(await openCheckpoints(folder))).toBe("old summary");
-  expect(readdirSync(folder)).toEqual(["copies"]);
+  expect(readdirSync(folder)).toEqual([]);
 });
 
 it("gives back parts of any length, wherever the blocks that are read end", async () => {

@@ -3,7 +3,7 @@ import { Reader } from "../../src/base/binary.js";
 import { createCacheEngine } from "../../src/cache/cache-engine.js";
 import { type ItemCopy, walkEnd } from "../../src/model/shard-store.js";
 import { openCheckpoints } from "../../src/platform/checkpoint-file.js";
-import { CopyReader } from "../../src/replication/sealed-copy.js";
+import { CopyReader } from "../../src/replication/copy-reader.js";
 import { decodeStreamRecord } from "../../src/replication/stream-record.js";
 
 export type Checkpoint = {

@@ -5,8 +5,9 @@ import { createCacheEngine } from "../../src/cache/cache-engine.js";
 import { shardId } from "../../src/model/ids.js";
 import type { Member } from "../../src/model/shard-map.js";
 import type { ShardStore } from "../../src/model/shard-store.js";
+import { CopyReader } from "../../src/replication/copy-reader.js";
 import { LogMemory } from "../../src/replication/log-memory.js";
-import { CopyReader, restoreInto } from "../../src/replication/sealed-copy.js";
+import { restoreInto } from "../../src/replication/sealed-copy.js";
 import { ShardCopy } from "../../src/replication/shard-copy.js";
 import { lostSuffix } from "../../src/replication/staging.js";
 import { identityOf, invalidateRequest, setRequest } from "../cache/requests.js";
@@ -26,7 +27,7 @@ it("has what an invalidation killed that may still be undone", () => {
     () => createCacheEngine().open(shardId(0)),
     (store) => restored.push(store),
   );
-  for (const part of driver.seal(instant(20)) ?? []) reader.take(part);
+  for (const part of driver.seal(instant(20))?.whole ?? []) reader.take(part);
   const [store] = restored;
   expect(store?.walk(0, 10_000).items).toHaveLength(1);
   expect(store?.walkAll(0, 10_000).items).toHaveLength(2);
@@ -40,11 +41,9 @@ it("is left alone from the part on at which it is skipped", () => {
   const reader = new CopyReader(
     () => store,
     (whole) => restored.push(whole),
+    () => false,
   );
-  for (const part of driver.seal(instant(20)) ?? []) {
-    reader.take(part);
-    reader.skip();
-  }
+  for (const part of driver.seal(instant(20))?.whole ?? []) reader.take(part);
   expect([restored, store.walkAll(0, 10_000).items.length]).toEqual([[], 0]);
 });
 
@@ -67,7 +66,7 @@ it("rewinds to its last invalidation of a tag, and no further", () => {
       copies.push(copy);
     },
   );
-  for (const part of driver.seal(instant(20)) ?? []) reader.take(part);
+  for (const part of driver.seal(instant(20))?.whole ?? []) reader.take(part);
   const copy = copies[0] as ShardCopy;
   expect(lostSuffix(copy, invalidation)?.names).toHaveLength(1);
   expect(lostSuffix(copy, beforeInvalidation)).toBeUndefined();

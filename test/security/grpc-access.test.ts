@@ -83,6 +83,7 @@ const doors: Readonly<Record<string, readonly string[]>> = {
   ],
   "change a namespace's settings, flush it": [
     ...["CreateNamespace", "SetNamespace", "FlushNamespace", "DeleteNamespace"],
+    "RecoverNamespace",
   ],
   "nodes, shards, voters, settings, history": [
     ...["SetNodeState", "FailoverShard", "MoveShard", "SplitShard", "Rebalance", "ChangeVoters"],

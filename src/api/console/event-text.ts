@@ -57,6 +57,12 @@ const tellings: Readonly<Record<HistoryKind, Telling>> = {
     "failure",
     (row, shards) => `${shards} started empty on ${row.to}${because(row)}.`,
   ],
+  restore: [
+    "failure",
+    (row, shards) => `${shards} reopened from the journal of ${row.to}${because(row)}.`,
+  ],
+  "durable-loss": ["failure", (row, shards) => `${shards} reopened empty${because(row)}.`],
+  "recovery-wait": ["cluster", ({ reason }) => `Namespace ${reason}.`],
   promotion: [
     "failure",
     (row, shards) =>

@@ -181,7 +181,18 @@ export function lossViews({ losses, history }: ControlState): LossView[] {
   });
 }
 
-function lossText({ clean, lostCount, from, keptThrough }: LossRecord): string {
+const durableTexts = {
+  closed: "No replica survived. Caches started empty; durable namespaces closed for recovery.",
+  exact: "Durable namespaces were recovered without loss; other namespaces started empty.",
+  lossy: "Durable namespaces may lack recent writes, and deleted items may be back.",
+  lost: "No node had the durable namespaces, so they reopened empty.",
+};
+
+function lossText({ clean, lostCount, from, keptThrough, staleIn, durable }: LossRecord): string {
+  if (durable !== undefined) return durableTexts[durable];
+  if (staleIn !== undefined) {
+    return `After a long outage, ${lostCount} items of ${staleIn.join(", ")} are stale.`;
+  }
   const whose = from?.node ?? "the former primary";
   if (clean) return "No writes were lost: the new primary was fully in sync.";
   if (keptThrough === 0)

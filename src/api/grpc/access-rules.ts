@@ -148,6 +148,7 @@ const admin: Readonly<Record<string, AccessRule>> = {
   CreateNamespace: settings("operate"),
   SetNamespace: settings("operate"),
   FlushNamespace: settings("operate"),
+  RecoverNamespace: settings("operate"),
   DeleteNamespace: settings("operate"),
   SetNodeState: cluster("operate"),
   FailoverShard: cluster("operate"),

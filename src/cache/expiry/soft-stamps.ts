@@ -31,6 +31,8 @@ export const softMarks = struct({
   tags: list(pair(text(), softMark)),
   /** The end of the last outage after which the namespace was not trusted. */
   distrusted: since(2, optional(softMark), undefined),
+  /** The same if only its tagged and loaded items were not trusted. */
+  loadedDistrusted: since(4, optional(softMark), undefined),
 });
 type SoftMarks = ValueOf<typeof softMarks>;
 
@@ -53,17 +55,28 @@ export class SoftStamps implements SoftMarks {
   whole: SoftMark | undefined;
   forgotten: SoftMark | undefined;
   distrusted: SoftMark | undefined;
+  loadedDistrusted: SoftMark | undefined;
   readonly #tags = new Map<string, SoftMark>();
 
-  /** The last one of the whole namespace; 0 = none. */
+  /** The last one that affects every load of the namespace; 0 = none. */
   get all(): Sequence {
-    return Math.max(this.whole?.sequence ?? 0, this.distrusted?.sequence ?? 0) as Sequence;
+    const distrusted = Math.max(
+      this.distrusted?.sequence ?? 0,
+      this.loadedDistrusted?.sequence ?? 0,
+    );
+    return Math.max(this.whole?.sequence ?? 0, distrusted) as Sequence;
   }
 
   /** Makes everything stale, since invalidations may be missing. */
   distrust({ sequence, time }: SoftMark): void {
     this.newest = sequence;
     this.distrusted = { sequence, time, graceMs: outageGraceMs };
+  }
+
+  /** The same for the items that have tags or were stored by a load. */
+  distrustLoaded({ sequence, time }: SoftMark): void {
+    this.newest = sequence;
+    this.loadedDistrusted = { sequence, time, graceMs: outageGraceMs };
   }
 
   /** Records a soft invalidation of a tag, or with an empty tag of the whole namespace. */
@@ -85,13 +98,14 @@ export class SoftStamps implements SoftMarks {
   }
 
   /** The last mark that affects a value with these tags whose load began at `stamp`. */
-  of(stamp: number, tags: readonly string[]): SoftMark | undefined {
+  of(stamp: number, tags: readonly string[], isLoaded = true): SoftMark | undefined {
     if (stamp >= this.newest) return undefined;
     let last = this.whole;
     const consider = (mark: SoftMark | undefined): void => {
       if (mark !== undefined && mark.sequence > (last?.sequence ?? 0)) last = mark;
     };
     consider(this.distrusted);
+    if (isLoaded || tags.length > 0) consider(this.loadedDistrusted);
     if (tags.length > 0) consider(this.forgotten);
     for (const tag of tags) consider(this.#tags.get(tag));
     return last !== undefined && last.sequence > stamp ? last : undefined;
@@ -102,17 +116,14 @@ export class SoftStamps implements SoftMarks {
   }
 
   /** Replaces everything by another copy's state. */
-  load({ whole, forgotten, tags, distrusted }: SoftMarks): void {
+  load({ whole, forgotten, tags, distrusted, loadedDistrusted }: SoftMarks): void {
     this.whole = whole;
     this.forgotten = forgotten;
     this.#tags.clear();
     for (const [tag, mark] of tags) this.#tags.set(tag, mark);
-    const marks = [whole, forgotten, ...this.#tags.values()];
+    this.distrusted = distrusted && { ...distrusted, graceMs: outageGraceMs };
+    this.loadedDistrusted = loadedDistrusted && { ...loadedDistrusted, graceMs: outageGraceMs };
+    const marks = [whole, forgotten, distrusted, loadedDistrusted, ...this.#tags.values()];
     this.newest = Math.max(0, ...marks.map((mark) => mark?.sequence ?? 0)) as Sequence;
-    this.distrusted = undefined;
-    if (distrusted === undefined) return;
-    const { newest } = this;
-    this.distrust(distrusted);
-    this.newest = Math.max(newest, distrusted.sequence) as Sequence;
   }
 }

@@ -539,6 +539,7 @@ export class ItemLayout implements SharedItems {
       graceMs: kept.graceMs,
       sourceVersion: kept.sourceVersion,
       pages: kept.pages,
+      isLoaded: kept.isLoaded,
     };
   }
 

@@ -61,9 +61,15 @@ export function decideSet(
     tags,
     graceMs: isNegative ? expiry - neverFresh : (request.graceMs ?? namespace.config.ttlGraceMs),
     sourceVersion: sourceVersionOf(decision, target, condition),
+    isLoaded: loadStamp !== undefined && marksLoads(decision) ? true : undefined,
     insync,
     dedupe: decision.dedupe(outcome),
   });
+}
+
+/** The mark costs memory, and only namespaces that never evict need it. */
+function marksLoads({ namespace, state }: Decision): boolean {
+  return !namespace.evicts && state.rules.clusterVersion >= 4;
 }
 
 /** The last record after a load began that makes its value outdated; 0 when it may be stored. */

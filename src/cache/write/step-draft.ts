@@ -117,6 +117,7 @@ export class Draft implements StepItem {
       sourceVersion: kept.sourceVersion,
       insync,
       pages: this.pages?.state(),
+      isLoaded: isNew ? undefined : kept.isLoaded,
       // A new rare field fails to compile until it is named here.
     } satisfies Record<keyof typeof rareFields.usual | "kind" | "key" | "value" | "stamp", unknown>;
   }

@@ -18,7 +18,8 @@ import {
   applyHandOverShard,
   applyTransfer,
 } from "./hand-over.js";
-import { applyReportLoss } from "./losses.js";
+import { applyEndLockWait, applyRaiseLockTtl } from "./lock-waits.js";
+import { applyReportLoss, applyReportStale } from "./losses.js";
 import { applyBeginMerge, applyMerge } from "./merges.js";
 import { applyMoveMemory } from "./move-memory.js";
 import { applyBeginDrain, applyBeginMoves, applyCancelOperation } from "./moves.js";
@@ -35,6 +36,8 @@ import { applyNoteChange } from "./note-change.js";
 import { refused } from "./outcome.js";
 import { applyPolicy } from "./policy.js";
 import { applyPromoteFollowers } from "./promotion.js";
+import { applyOffers, applyRecoverNamespace, applyRestore } from "./recoveries.js";
+import { settleRecoverySets } from "./recovery-sets.js";
 import { applyLeaveRegionsOut } from "./region-settings.js";
 import { answerWithoutApplying, remembered } from "./requests.js";
 import { applyChangeSettings, applyRaiseVersion, applyStepLease } from "./settings.js";
@@ -75,6 +78,7 @@ export function applyCommand(state: ControlState, index: number, logged: LoggedC
     : { ...outcome, message: messageAt(state.clusterVersion, outcome.message) };
   if (result.ok) {
     settleOperations(draft, state);
+    settleRecoverySets(draft, state);
     const { nodes, namespaces, settings } = draft;
     const isSame = nodes === state.nodes && namespaces === state.namespaces;
     if (!isSame || settings !== state.settings) refitAutomatic(draft);
@@ -137,6 +141,18 @@ function applyKind(draft: Draft, command: Command): CommandResult {
       return applyEffective(draft, command);
     case "report-loss":
       return applyReportLoss(draft, command);
+    case "report-stale":
+      return applyReportStale(draft, command);
+    case "raise-lock-ttl":
+      return applyRaiseLockTtl(draft, command);
+    case "end-lock-wait":
+      return applyEndLockWait(draft, command);
+    case "offer":
+      return applyOffers(draft, command);
+    case "restore":
+      return applyRestore(draft, command);
+    case "recover-namespace":
+      return applyRecoverNamespace(draft, command);
     case "raise-version":
       return applyRaiseVersion(draft, command);
     case "settle-newcomers":

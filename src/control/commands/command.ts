@@ -33,7 +33,7 @@ import type {
   Slot,
 } from "../../model/ids.js";
 import { namespaceConfig } from "../../model/namespace-config.js";
-import { settings } from "../../model/settings.js";
+import { journalModes, settings } from "../../model/settings.js";
 import { member, registration, shardExpectation } from "../../model/shard-map.js";
 import { grant } from "../../model/user.js";
 
@@ -80,6 +80,18 @@ export const sealedCopies = struct({
   ),
 });
 
+const offerItem = struct({
+  shard: counter<ShardId>(),
+  since: counter<Epoch>(),
+  last: counter<Sequence>(),
+  isWhole: flag,
+  /** Whether the journal has everything that the node acknowledged. */
+  isIntact: flag,
+  isFailed: flag,
+  /** Whether the node has seen the shard closed for `recovery_timeout`. */
+  isOverdue: flag,
+});
+
 const settingsChange = struct({
   leaseMs: optional(counter()),
   copies: optional(counter()),
@@ -97,6 +109,8 @@ const settingsChange = struct({
   leaseUsualMs: lackable(since(3, optional(counter()), undefined), undefined),
   autoBalance: lackable(since(3, optional(flag), undefined), undefined),
   autoSplit: lackable(since(3, optional(flag), undefined), undefined),
+  journal: lackable(since(4, optional(word(journalModes)), undefined), undefined),
+  recoveryTimeoutMs: lackable(since(4, optional(counter()), undefined), undefined),
   links: lackable(since(4, optional(text()), undefined), undefined),
 });
 
@@ -318,6 +332,26 @@ const command = union({
       discards: list(counter<NamespaceId>()),
     }),
   ),
+  /** A primary is about to grant a lock with a longer TTL than any before in the namespace. */
+  "raise-lock-ttl": kindSince(4, struct({ name: text(), ttlMs: counter() })),
+  /** The locks that were lost in the epoch `since` have expired, up to this TTL. */
+  "end-lock-wait": kindSince(4, struct({ since: counter<Epoch>(), ttlMs: counter() })),
+  /** A primary reports the unevictable items that became stale after an outage. */
+  "report-stale": kindSince(
+    4,
+    struct({
+      shard: counter<ShardId>(),
+      epoch: counter<Epoch>(),
+      namespaces: list(text()),
+      items: counter(),
+    }),
+  ),
+  /** A node tells what its journal has of closed shards. */
+  offer: kindSince(4, struct({ by: member, items: list(offerItem) })),
+  /** The chosen node has replayed its journal, and takes over the closed shard. */
+  restore: kindSince(4, struct({ shard: counter<ShardId>(), since: counter<Epoch>(), by: member })),
+  /** An operator ends a namespace's wait for missing journals, or else for lost locks. */
+  "recover-namespace": kindSince(4, struct({ name: text(), locks: flag })),
 });
 
 export type Command = ValueOf<typeof command>;
@@ -352,6 +386,13 @@ export type FlushNamespace = Of<"flush-namespace">;
 export type DeleteNamespace = Of<"delete-namespace">;
 export type Effective = Of<"effective">;
 export type ReportLoss = Of<"report-loss">;
+export type ReportStale = Of<"report-stale">;
+export type RaiseLockTtl = Of<"raise-lock-ttl">;
+export type EndLockWait = Of<"end-lock-wait">;
+export type OfferItem = ValueOf<typeof offerItem>;
+export type MakeOffers = Of<"offer">;
+export type Restore = Of<"restore">;
+export type RecoverNamespace = Of<"recover-namespace">;
 export type RaiseVersion = Of<"raise-version">;
 export type ChangeSettings = Of<"change-settings">;
 export type StepLease = Of<"step-lease">;

@@ -16,6 +16,7 @@ import type { Draft } from "../state/draft.js";
 import { currentRecord, isActive, isCurrent, isEligible } from "../state/registry.js";
 import { clipFirstNamespace } from "./budget.js";
 import type { CommandResult, Failover, FailoverItem } from "./command.js";
+import { withLockWait } from "./lock-waits.js";
 import { Batch, conflict, type Refusal } from "./outcome.js";
 import { backupsAfter, hasEpochsLeft, installed } from "./shard-change.js";
 
@@ -106,7 +107,8 @@ function failOver(
   const lists = cold
     ? { backups: [], joining: [], inSync: [to], staleEpoch: undefined }
     : { backups: backupsAfter(shard, to), inSync: inSyncAfter(shard, to) };
-  draft.putShard(withFollowers({ ...next, ...lists }, withoutMember(followersOf(shard), to)));
+  const changed = withFollowers({ ...next, ...lists }, withoutMember(followersOf(shard), to));
+  draft.putShard(cold ? withLockWait(draft, changed) : changed);
   const isResumption = !cold && sameMember(from, to);
   // ⚑ loss-is-recorded
   if (!isFirst && !isResumption && !isSealed) {
@@ -118,6 +120,7 @@ function failOver(
       clean: false,
       keptThrough: cold ? 0 : item.keptThrough,
       lostCount: "unknown",
+      ...(cold && shard.recoverySet !== undefined ? { durable: "closed" } : {}),
     });
   }
   draft.note({

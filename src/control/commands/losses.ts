@@ -1,9 +1,24 @@
-// Records how many unreplicated records a returning former primary had (PROTOCOL §6.6).
+// Records how many unreplicated records a returning former primary had (PROTOCOL §6.6), and how
+// many unevictable items an outage made stale (§12).
 
 import { memberText, sameMember } from "../../model/shard-map.js";
+import type { LossRecord } from "../state/control-state.js";
 import type { Draft } from "../state/draft.js";
-import type { CommandResult, ReportLoss } from "./command.js";
+import type { CommandResult, ReportLoss, ReportStale } from "./command.js";
 import { done, refused } from "./outcome.js";
+
+function isTakeover({ staleIn, durable }: LossRecord): boolean {
+  return staleIn === undefined && durable !== "lost";
+}
+
+export function applyReportStale(draft: Draft, command: ReportStale): CommandResult {
+  const { shard, epoch, namespaces: staleIn, items: lostCount } = command;
+  const where = { shard, fromEpoch: epoch, toEpoch: epoch, from: undefined };
+  draft.addLoss({ ...where, clean: false, keptThrough: 0, lostCount, staleIn });
+  const reason = `${lostCount} items of ${staleIn.join(", ")} are stale after an outage`;
+  draft.note({ kind: "loss", shards: [shard], reason });
+  return done(draft);
+}
 
 /**
  * Writes the count into the loss record of the ended epoch, once. The reporter compared itself with
@@ -15,7 +30,7 @@ export function applyReportLoss(draft: Draft, command: ReportLoss): CommandResul
     return refused(draft, "INVALID_ARGUMENT", "lostCount must be a whole number");
   }
   const index = draft.losses.findIndex(
-    (one) => one.shard === command.shard && one.fromEpoch === command.fromEpoch,
+    (one) => one.shard === command.shard && one.fromEpoch === command.fromEpoch && isTakeover(one),
   );
   const loss = draft.losses[index];
   if (loss === undefined || command.toEpoch < loss.toEpoch) {

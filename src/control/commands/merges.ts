@@ -3,7 +3,14 @@
 
 import type { Epoch, Sequence, ShardId, ShardTime } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
-import { copiesOf, hasMember, type Merge, type Shard, sameMember } from "../../model/shard-map.js";
+import {
+  copiesOf,
+  departedOf,
+  hasMember,
+  type Merge,
+  type Shard,
+  sameMember,
+} from "../../model/shard-map.js";
 import type { ControlState } from "../state/control-state.js";
 import type { Draft } from "../state/draft.js";
 import {
@@ -17,7 +24,9 @@ import {
 import { isActive } from "../state/registry.js";
 import type { BeginMerge, CommandResult, MergeShards } from "./command.js";
 import { abortHandOver } from "./hand-over.js";
+import { mergedLockWait } from "./lock-waits.js";
 import { done, expected, type Refusal, refused } from "./outcome.js";
+import { mergedRecoverySet } from "./recovery-sets.js";
 import { hasEpochsLeft, installed } from "./shard-change.js";
 
 /** A shard as its primary released it. */
@@ -64,6 +73,8 @@ export function mergeObstacle(
     const { id, primary, inSync } = shard;
     if (primary === undefined) return `shard ${id} has no primary`;
     if (moves.has(id)) return `shard ${id} is being moved`;
+    // ⚑ closed-shards-do-not-merge
+    if (shard.recovery || departedOf(shard).length > 0) return `shard ${id} is being recovered`;
     if (!hasEpochsLeft(shard)) return `shard ${id} has used up its epochs`;
     // A node that leaves would write down a copy that no shard has any use for.
     const unfit = copiesOf(shard).find((one) => !hasMember(inSync, one) || !isActive(nodes, one));
@@ -161,6 +172,8 @@ function putJoined(
     merge,
     idSince: next.epoch,
     isSplitOff: lower.isSplitOff,
+    recoverySet: mergedRecoverySet(parts.map(({ shard }) => shard)),
+    lockWait: mergedLockWait(parts.map(({ shard }) => shard)),
   });
 }
 

@@ -140,7 +140,9 @@ function inPlaceOf(
   // The shard has begun empty since, under this very process, which ended before it began.
   // ⚑ sealed-before-a-cold-start
   const isGivenUp = shard.beginning === "cold" && copy.last < firstSequence(shard.ordinal);
-  if (!(isSettled || hasFollowed) || !isSame || isGivenUp) return removed;
+  // The same after a recovery: promoted, it would silently start without the restored data.
+  const isSuperseded = copy.last < (shard.restored?.start ?? 0);
+  if (!(isSettled || hasFollowed) || !isSame || isGivenUp || isSuperseded) return removed;
   const next = { node, incarnation: index as Incarnation };
   if (hasFollowed) return withFollowers(removed, [...followersOf(removed), next]);
   return {

@@ -13,6 +13,7 @@ import {
 import type { Draft } from "../state/draft.js";
 import { isActive, isEligible } from "../state/registry.js";
 import type { CommandResult, PromoteFollowers } from "./command.js";
+import { withLockWait } from "./lock-waits.js";
 import { Batch, conflict, type Refusal } from "./outcome.js";
 import { backupsAfter, hasEpochsLeft, installed } from "./shard-change.js";
 
@@ -58,9 +59,12 @@ function promote(
   const backups = backupsAfter(shard, to);
   const followers = withoutMember(followersOf(shard), to);
   // Copies of the lost region stay listed: when they return, they tell what is missing here.
-  draft.putShard(withFollowers({ ...next, backups, inSync: [to], staleEpoch: epoch }, followers));
+  const promoted = withFollowers({ ...next, backups, inSync: [to], staleEpoch: epoch }, followers);
+  draft.putShard(withLockWait(draft, promoted));
   const loss = { shard: shard.id, fromEpoch, toEpoch: epoch, from, clean: false };
-  draft.addLoss({ ...loss, keptThrough, lostCount: "unknown" });
+  const outcome = shard.recovery === undefined ? "lossy" : "closed";
+  const durable = shard.recoverySet === undefined ? {} : ({ durable: outcome } as const);
+  draft.addLoss({ ...loss, ...durable, keptThrough, lostCount: "unknown" });
   const names = { from: from?.node ?? "", to: to.node };
   draft.note({ kind: "promotion", shards: [shard.id], ...names, reason });
 }

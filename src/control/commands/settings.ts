@@ -1,7 +1,11 @@
 // Changes of the cluster's settings and version, and the steps that change the lease.
 
 import { isCopies, isLease } from "../../model/cluster-settings.js";
-import { defaultNamespaceConfig } from "../../model/namespace-config.js";
+import {
+  defaultNamespaceConfig,
+  defaultNamespaceName,
+  firstNamespaceConfig,
+} from "../../model/namespace-config.js";
 import type { Settings } from "../../model/settings.js";
 import { nextLeaseStep, withPatience } from "../lease/length.js";
 import type { Draft } from "../state/draft.js";
@@ -19,7 +23,8 @@ import { placementRefusal, regionChange, timedForRegions } from "./region-settin
 /** Applies all given settings, or none. */
 export function applyChangeSettings(draft: Draft, command: ChangeSettings): CommandResult {
   const { leaseMs, leaseUsualMs, copies, returnWaitMs, links, ...others } = command.change;
-  const { autoUpgrade, autoVoters, autoBalance, autoSplit, ...regional } = others;
+  const { autoUpgrade, autoVoters, autoBalance, autoSplit, ...rest } = others;
+  const { journal, recoveryTimeoutMs, ...regional } = rest;
   const refusal =
     leaseMs !== undefined && !isLease(leaseMs)
       ? malformed(`a lease of ${leaseMs} ms`)
@@ -37,6 +42,8 @@ export function applyChangeSettings(draft: Draft, command: ChangeSettings): Comm
   if (autoBalance !== undefined) settings = { ...settings, autoBalance };
   if (autoSplit !== undefined) settings = { ...settings, autoSplit };
   if (returnWaitMs !== undefined) settings = { ...settings, returnWaitMs };
+  if (journal !== undefined) settings = { ...settings, journal };
+  if (recoveryTimeoutMs !== undefined) settings = { ...settings, recoveryTimeoutMs };
   if (links !== undefined) settings = { ...settings, links };
   if (leaseMs !== undefined) settings = withPatience(settings, leaseMs, leaseUsualMs);
   else if (regions.changes.length > 0) settings = timedForRegions(settings, before);
@@ -56,6 +63,8 @@ export function applyChangeSettings(draft: Draft, command: ChangeSettings): Comm
     autoSplit === undefined ? [] : [`auto_split ${autoSplit ? "on" : "off"}`],
     returnWaitMs === undefined ? [] : [`return_wait ${before.returnWaitMs} → ${returnWaitMs} ms`],
     links === undefined ? [] : [`links ${before.links || "none"} → ${links || "none"}`],
+    journal === undefined ? [] : [`journal ${before.journal} → ${journal}`],
+    recoveryTimeoutMs === undefined ? [] : [`recovery_timeout ${recoveryTimeoutMs} ms`],
     regions.changes,
   ];
   draft.note({ kind: "settings", reason: changes.flat().join(", ") });
@@ -91,6 +100,11 @@ export function applyRaiseVersion(draft: Draft, command: RaiseVersion): CommandR
   if (command.to === 4) {
     liftElementCaps(draft);
     poolDatabases(draft);
+  }
+  const first = draft.namespaces.get(defaultNamespaceName);
+  if (command.to === 4 && isNewCluster(draft) && first !== undefined) {
+    const trustedOutageAuto = first.config.trustedOutageMs === firstNamespaceConfig.trustedOutageMs;
+    draft.putNamespace({ ...first, config: { ...first.config, trustedOutageAuto } });
   }
   draft.note({ kind: "upgrade", reason: `cluster version ${command.to}: ${command.reason}` });
   return done(draft, command.to);

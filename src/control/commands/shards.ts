@@ -80,6 +80,7 @@ export function applyChangeInSync(draft: Draft, command: ChangeInSync): CommandR
       backups: [...shard.backups, ...shard.joining.filter(caughtUp)],
       joining: shard.joining.filter((member) => !caughtUp(member)),
       inSync: command.inSync,
+      recoverySet: shard.recovery ? shard.recoverySet : shard.recoverySet?.filter(caughtUp),
     };
     // Not during a hand-over: a releasing primary waits for the set that it knows.
     draft.putShard(shard.pendingOp === undefined ? withoutMovedCopy(draft, changed) : changed);

@@ -7,7 +7,12 @@ import type { ControlState, NodeRecord } from "../state/control-state.js";
 import { currentRecord, isEligible } from "../state/registry.js";
 
 /** The position that a member reported for its copy. */
-export type AnsweredPosition = { readonly member: Member; readonly position: Sequence };
+export type AnsweredPosition = {
+  readonly member: Member;
+  readonly position: Sequence;
+  /** Whether it is rewinding, or lacks evictable items. */
+  readonly staged?: boolean;
+};
 
 export type SuccessorQuestion<P extends AnsweredPosition> = {
   readonly nodes: ControlState["nodes"];
@@ -40,6 +45,7 @@ export function chooseSuccessor<P extends AnsweredPosition>(
       Number(a.node.state !== "ACTIVE") - Number(b.node.state !== "ACTIVE") ||
       // ⚑ longest-copy-follows
       b.answer.position - a.answer.position ||
+      Number(a.answer.staged === true) - Number(b.answer.staged === true) ||
       Number(sharesZone(a.node, failed)) - Number(sharesZone(b.node, failed)) ||
       (primaries.get(a.node.id) ?? 0) - (primaries.get(b.node.id) ?? 0) ||
       (a.node.id < b.node.id ? -1 : 1),

@@ -3,7 +3,12 @@
 
 import { after, type Duration, type Instant } from "../../base/time.js";
 import type { NodeId, ShardId } from "../../model/ids.js";
-import { expectationOf, followersOf, type Shard } from "../../model/shard-map.js";
+import {
+  expectationOf,
+  followersOf,
+  type RecoveryMember,
+  type Shard,
+} from "../../model/shard-map.js";
 import type { FailoverItem } from "../commands/command.js";
 import type { ControlState } from "../state/control-state.js";
 import { isEligible } from "../state/registry.js";
@@ -160,6 +165,10 @@ export class ColdStarts {
   #isFollowed(shard: Shard, { state, roster, time }: LeaderView): boolean {
     const { givenUp, onHomeLost } = state.settings;
     if (givenUp === "" && onHomeLost !== "stale") return false;
+    // The journal of a node that is back has more than any read replica.
+    const isBack = ({ node, storeId }: RecoveryMember): boolean =>
+      roster.live.some(({ record }) => record.id === node && record.storeId === storeId);
+    if (shard.recoverySet?.some(isBack) && state.settings.journal !== "off") return false;
     if (!followersOf(shard).some((member) => roster.isLive(member))) return false;
     const since = this.#followedSince.get(shard.id) ?? time.now;
     this.#followedSince.set(shard.id, since);

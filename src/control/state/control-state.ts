@@ -17,6 +17,7 @@ import {
   struct,
   text,
   type ValueOf,
+  word,
 } from "../../base/shape.js";
 import { SortedMap } from "../../base/sorted-map.js";
 import type { ClusterVersion } from "../../model/cluster-version.js";
@@ -83,6 +84,8 @@ const namespace = struct({
    * no effect: applications would suddenly read older values.
    */
   hasReadMode: lackable(since(2, optional(flag), undefined), undefined),
+  /** No lock with a longer TTL was granted; undefined = none was granted. */
+  lockTtlMs: lackable(since(4, optional(counter()), undefined), undefined),
 });
 export type NamespaceRecord = ValueOf<typeof namespace>;
 
@@ -90,6 +93,9 @@ export type NamespaceRecord = ValueOf<typeof namespace>;
 export function readModeOf({ config, hasReadMode }: NamespaceRecord): ReadMode {
   return hasReadMode === true ? config.readMode : "linearizable";
 }
+
+/** `closed` = a later record tells; `lossy` = writes may be lost, and deleted items back. */
+const durableOutcomes = ["closed", "exact", "lossy", "lost"] as const;
 
 /** The writes that a failover may have lost. */
 const loss = struct({
@@ -106,6 +112,10 @@ const loss = struct({
     to: (count) => (count === "unknown" ? undefined : count),
     from: (count) => count ?? "unknown",
   }),
+  /** Set if no failover happened, but an outage made items of these namespaces stale. */
+  staleIn: lackable(since(4, optional(list(text())), undefined), undefined),
+  /** What became of the shard's durable namespaces; undefined = as of the others. */
+  durable: lackable(since(4, optional(word(durableOutcomes)), undefined), undefined),
 });
 export type LossRecord = ValueOf<typeof loss>;
 

@@ -3,8 +3,9 @@
 
 import { assert } from "../../base/assert.js";
 import { type Instant, longAgo } from "../../base/time.js";
+import type { Command } from "../../control/commands/command.js";
 import type { Origins } from "../../control/origin/origins.js";
-import type { ControlState, NamespaceRecord } from "../../control/state/control-state.js";
+import type { ControlState } from "../../control/state/control-state.js";
 import { cutOf } from "../../control/state/operation.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { DataRecord } from "../../model/data-record.js";
@@ -57,16 +58,21 @@ import type { LogMemory } from "../../replication/log-memory.js";
 import type { ReplicationMessage } from "../../replication/message.js";
 import type { Send } from "../../replication/ready.js";
 import { type MergedCopy, Replica } from "../../replication/replica.js";
-import type { RestoredCopy } from "../../replication/sealed-copy.js";
+import type { RestoredCopy, SealedParts } from "../../replication/sealed-copy.js";
 import type { HotKeys } from "../hot-keys/hot-keys.js";
 import { KeyUses } from "../hot-keys/key-uses.js";
+import type { Journals } from "../journal/journals.js";
+import type { Inheritance, ShardJournal } from "../journal/shard-journal.js";
 import { ConfigLog, type LatestNews } from "./config-records.js";
 import { CopyDemands, readBy, waitsForPrimaryOnly } from "./copy-demands.js";
+import { DurableGate } from "./durable-gate.js";
 import { ShardFastPath, type ShardFastPathParts } from "./fast-path.js";
 import { type Cause, LinkRecords } from "./link-records.js";
 import type { LoadEnds } from "./load-ends.js";
+import type { LockGuard } from "./lock-guard.js";
 import type { LongSteps } from "./long-steps.js";
 import { leaseEndOf, nearTerms } from "./near-terms.js";
+import { outageRecords, staleReport } from "./outage.js";
 import { indeterminate, lapsed, overloaded, unknownNamespace } from "./refusals.js";
 import { type ReplyContext, replyTo, replyToRead } from "./replies.js";
 import type { RoomWaits } from "./room-waits.js";
@@ -85,6 +91,11 @@ export type ShardDriverOptions = {
   /** The copy that this one was split from. */
   readonly origin?: ShardDriver | undefined;
   readonly merged?: MergedCopy | undefined;
+  readonly recovered?: Omit<MergedCopy, "merge"> | undefined;
+  /** How its journal continues others after a split, merge or recovery. */
+  readonly inheritance?: Inheritance | undefined;
+  readonly journals: Pick<Journals, "open" | "now">;
+  readonly state: () => ControlState;
   /** The copy as the node's process before this one left it, and the time when it was read. */
   readonly restored?: { readonly copy: RestoredCopy; readonly now: Instant } | undefined;
   /** Whether items count after an outage of any length. */
@@ -108,6 +119,9 @@ export type ShardDriverOptions = {
   /** The budgets of the namespaces' origins, for all loads of this process. */
   readonly origins: Origins;
   readonly loadEnds: Pick<LoadEnds, "report">;
+  readonly locks: Pick<LockGuard, "admit">;
+  /** Submits a command. With `retry`, repeats it until it is in the Raft log. */
+  readonly submit: (command: Command, retry: boolean) => void;
   /** Whether lease and takeover wait let this node serve the shard as primary at the epoch. */
   readonly hasLease: (shard: ShardId, epoch: Epoch) => boolean;
   /** The map version of this node's control state. */
@@ -123,6 +137,7 @@ export class ShardDriver {
   readonly shard: ShardId;
   readonly replica: Replica;
   readonly store: ShardStore;
+  readonly journal: ShardJournal;
   /** Whether it is on the list of copies with effects to carry out. */
   isListed = false;
   /** Whether it {@link isAtRest} since its last tick, so that it needs few of them. */
@@ -133,6 +148,7 @@ export class ShardDriver {
   predecessorGoneAt: Instant = longAgo;
   readonly #options: ShardDriverOptions;
   readonly #answers: ShardAnswers;
+  readonly #gate: DurableGate;
   readonly #loads: ShardLoads;
   readonly #waits: ShardWaits;
   readonly #flushes: ShardFlushes;
@@ -157,7 +173,11 @@ export class ShardDriver {
     this.shard = options.shard;
     this.store = options.store;
     const regionOf = ({ node }: Member) => this.#nodes.get(node)?.region;
+    this.journal = options.journals.open(() => this.#journalChanged(), options.inheritance);
+    this.#gate = new DurableGate({ ...options, journal: this.journal });
     this.replica = new Replica({
+      journal: this.journal,
+      recovered: options.recovered,
       shard: options.shard,
       self: options.self,
       store: options.store,
@@ -203,6 +223,7 @@ export class ShardDriver {
     this.#flushes = new ShardFlushes({ ...shared, slots: () => this.#slots() });
     this.row = new ShardFastPath({
       ...shared,
+      mayServe: () => this.mayServe() && this.#gate.isOpen(this.#record),
       uses: this.uses,
       sampler: hotKeys.sampler,
       answers: this.#answers,
@@ -255,6 +276,7 @@ export class ShardDriver {
     this.#nodes = state.nodes;
     this.#record = shard;
     this.#cutAt = cutOf(state.underWay, shard);
+    this.journal.configure(shard, state.settings.journal);
     this.replica.configure(shard, now);
     this.store.countFor(this.#isPrimary(), this.replica.releasing());
     // ⚑ parked-end-with-epoch
@@ -264,7 +286,7 @@ export class ShardDriver {
     if (!this.#isPrimary()) this.#configs.retire();
     else {
       this.#links.follow(state, shard.slots);
-      if (newEpoch) this.#noteOutage(state, now);
+      if (newEpoch) this.#noteOutage(shard, state, now);
       if (newEpoch) this.#loads.beginEpoch(shard.takeover, now);
       this.logConfigs(state, now);
     }
@@ -273,6 +295,8 @@ export class ShardDriver {
 
   changeSettings(settings: Settings): void {
     this.#demands.changeSettings(settings);
+    this.row.withdraw();
+    this.journal.changeMode(settings.journal);
     this.replica.changeSettings({ inSyncTimeoutMs: settings.inSyncTimeoutMs });
   }
 
@@ -286,6 +310,10 @@ export class ShardDriver {
     this.#links.follow(state, this.#slots());
     const records = this.#configs.take(state, this.#slots(), latest);
     if (records.length > 0) this.#append(records, now);
+    const journaled = this.#record && this.#gate.missingRecord(state, this.#record);
+    if (journaled === undefined) return;
+    this.row.withdraw();
+    this.#append([journaled], now);
   }
 
   /** Whether this copy can answer requests as primary now. */
@@ -306,6 +334,8 @@ export class ShardDriver {
    */
   execute(request: DataRequest, call: ShardCall): boolean {
     if (!this.mayServe()) return false;
+    const obstacle = this.#gate.obstacle(request, this.#record);
+    if (obstacle !== undefined) return obstacle !== "wait" && refuse(call, obstacle);
     if (request.kind === "get") return this.#get(request, call);
     if (request.kind === "scan") return this.#scan(request, call);
     if (request.kind === "refused") return this.#settleRefused(request, call);
@@ -317,7 +347,8 @@ export class ShardDriver {
       return isTaken;
     }
     if (request.kind === "fill") this.#loads.returned(request);
-    const isTaken = this.#mutate(request, call);
+    const admitted = this.#admit(request, call.now);
+    const isTaken = admitted !== undefined && this.#mutate(admitted, call);
     this.#waits.serve();
     return isTaken;
   }
@@ -343,6 +374,8 @@ export class ShardDriver {
     const namespace = this.store.resolve(request.namespace);
     const record = this.#record;
     if (namespace === undefined || record === undefined) return undefined;
+    // ⚑ closed-replica-is-silent
+    if (this.#gate.isClosed(request.namespace, record)) return undefined;
     // ⚑ removed-copy-is-silent
     if (this.replica.role() === "none" || !this.replica.position().complete) return undefined;
     const shardTime = Math.max(this.replica.shardTime(now), atLeast) as ShardTime;
@@ -481,9 +514,11 @@ export class ShardDriver {
   }
 
   /** Ends all that waits here and every change of the copy; see {@link Replica.seal}. */
-  seal(now: Instant): Generator<Uint8Array> | undefined {
+  seal(now: Instant): SealedParts | undefined {
     this.row.withdraw();
     this.stop();
+    this.journal.retain();
+    this.journal.close();
     return this.replica.seal(now);
   }
 
@@ -502,6 +537,17 @@ export class ShardDriver {
     return Math.min(Math.ceil(now - this.#heardAt), Number.MAX_SAFE_INTEGER);
   }
 
+  #journalChanged(): void {
+    const { journal } = this;
+    if (journal.isClosed) return;
+    if (!journal.isReady) this.row.withdraw();
+    // Their records may be missing on disk, and a failed journal holds nothing back.
+    // ⚑ failed-journal-ends-replies
+    if (journal.hasJustFailed) this.#answers.demote();
+    this.replica.journalAdvanced(this.#options.journals.now());
+    this.#options.dirty(this);
+  }
+
   #isPrimary(): boolean {
     return this.#record !== undefined && this.replica.role() === "primary";
   }
@@ -518,14 +564,16 @@ export class ShardDriver {
    * the database may have changed, and nobody could be told. So does a follower that takes over: it
    * may lack what was acknowledged.
    */
-  #noteOutage({ namespaces }: ControlState, now: Instant): void {
+  #noteOutage(shard: Shard, state: ControlState, now: Instant): void {
     const { outageMs, beganStale } = this.replica;
     if (outageMs === undefined && !beganStale) return;
-    const isDoubtful = ({ config: { trustedOutageMs: trusted } }: NamespaceRecord): boolean =>
-      beganStale || (trusted > 0 && (outageMs ?? 0) > trusted && !this.#options.trustsOutages);
-    const doubtful = [...namespaces.values()].filter(isDoubtful).map(({ id }) => id);
+    const outage = { outageMs: this.#options.trustsOutages ? 0 : (outageMs ?? 0), beganStale };
+    const records = outageRecords(state, outage);
+    const doubtful = records.flatMap(({ namespaces }) => namespaces);
     // ⚑ long-outage-is-distrusted
-    this.#append([{ kind: "distrust", namespaces: doubtful }], now);
+    this.#append(records, now);
+    const report = staleReport(state, outage, { store: this.store, shard });
+    if (report !== undefined) this.#options.submit(report, true);
     const links = this.#links.ofDistrusted(doubtful);
     if (links.length > 0) this.#append(links, now);
   }
@@ -583,6 +631,13 @@ export class ShardDriver {
     const { items, need } = this.#flushes.settle(id, request, call.now);
     const { fence, slots } = this.#replyContext(call.now, need);
     return this.#answers.read(call, { kind: "refused", fence, items, slots }, need);
+  }
+
+  /** See {@link LockGuard.admit}. */
+  #admit(request: MutationRequest, now: Instant): MutationRequest | undefined {
+    const record = this.#record;
+    if (request.kind !== "step" || record === undefined) return request;
+    return this.#options.locks.admit(request, record, now);
   }
 
   #mutate(request: MutationRequest, call: ShardCall): boolean {

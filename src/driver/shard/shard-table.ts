@@ -32,14 +32,16 @@ import { CatchUpPacer } from "../../replication/catch-up-pacer.js";
 import { Contacts, contactMs } from "../../replication/contacts.js";
 import { LogMemory } from "../../replication/log-memory.js";
 import type { ReplicaReady } from "../../replication/ready.js";
-import type { RestoredCopy } from "../../replication/sealed-copy.js";
+import type { RestoredCopy, SealedParts } from "../../replication/sealed-copy.js";
 import type { HotKeys } from "../hot-keys/hot-keys.js";
+import { Journals, type JournalsOptions, mergedInheritance } from "../journal/journals.js";
 import { MemoryDriver } from "../memory/memory-driver.js";
 import { type NamespaceNews, namespaceNews } from "./config-records.js";
 import { Evictor } from "./evictor.js";
 import type { ShardFastPath } from "./fast-path.js";
 import { IncomingFrames } from "./incoming-frames.js";
 import type { LoadEnds } from "./load-ends.js";
+import type { LockGuard } from "./lock-guard.js";
 import { LongSteps } from "./long-steps.js";
 import { join, joiningsOf } from "./merged-copies.js";
 import { PairFrames } from "./pair-frames.js";
@@ -56,6 +58,9 @@ export type ShardTableOptions = ReplicaReportsOptions & {
   readonly hotKeys: HotKeys;
   readonly origins: Origins;
   readonly loadEnds: LoadEnds;
+  readonly locks: LockGuard;
+  readonly journal: Pick<JournalsOptions, "files" | "storeId" | "pace">;
+  readonly state: () => ControlState;
   readonly transport: PeerTransport;
   readonly timers: Timers;
   readonly stepRunner: StepRunner;
@@ -77,7 +82,7 @@ const restMs = contactMs / 2;
 /** A sealed copy: what the next process registers it with, and all of it, part after part. */
 export type SealedShard = {
   readonly copy: SealedCopies["copies"][number];
-  readonly parts: Generator<Uint8Array>;
+  readonly parts: SealedParts;
 };
 
 export class ShardTable {
@@ -92,6 +97,7 @@ export class ShardTable {
   readonly #contacts = new Contacts();
   readonly #loadWaiters = new LoadWaiters();
   readonly room: Evictor;
+  readonly journals: Journals;
   readonly memory: MemoryDriver;
   readonly longSteps: LongSteps;
   /** When to drop copies that the map no longer assigns to this process. */
@@ -102,9 +108,9 @@ export class ShardTable {
   readonly #reclaimer: Reclaimer;
   readonly #reports: ReplicaReports;
   readonly #logMemory: LogMemory;
-  /** Copies still to be read from the disk, with their shards' epochs, and the one being read. */
+  /** Copies still to be read from the disk, with their shards' epochs, and those being read. */
   #awaited = new Map<ShardId, Epoch>();
-  #reading: ShardId | undefined;
+  readonly #reading = new Set<ShardId>();
   /** The namespaces before changes that are still to be logged. */
   #configsSince: ControlState["namespaces"] | undefined;
   /** Whether nothing has happened to any copy since the last tick. */
@@ -136,6 +142,7 @@ export class ShardTable {
     this.room = new Evictor(options.engine, this.#drivers, this.memory);
     this.longSteps = new LongSteps(options);
     this.#reports = new ReplicaReports(options);
+    this.journals = new Journals({ ...options, ...options.journal, copies: this.#drivers });
     this.#logMemory = new LogMemory(options.memoryBytes);
     this.#reclaimer = new Reclaimer({
       shards: () => this.#drivers.keys(),
@@ -174,6 +181,7 @@ export class ShardTable {
     this.isAtRest = false;
     this.#allTickedAt = longAgo;
     this.#reports.losses = next.losses;
+    this.#options.locks.follow(next, before, now);
     // Before the map, since it affects what a new primary writes.
     this.#options.engine.speak(next.clusterVersion);
     this.#frames.speak(next.clusterVersion);
@@ -187,12 +195,14 @@ export class ShardTable {
     this.memory.configure(next);
     if (next.namespaces !== before.namespaces) this.#noteNamespaces(before.namespaces);
     if (next.nodes !== before.nodes) this.#forgetRemoved(next);
+    this.journals.follow(next, before, now);
   }
 
   #followMap(next: ControlState, before: ControlState, now: Instant): void {
     if (next.shards !== before.shards) {
       this.#options.loadEnds.follow(next.shards, before.shards, now);
       this.#mergeAll(next, now);
+      this.#adoptRecovered(next, now);
     }
     // ⚑ fork-before-map
     if (next.shards !== before.shards) this.#forkAll(next);
@@ -200,6 +210,19 @@ export class ShardTable {
       if (before.shards[shard.id] !== shard || !this.#knows(shard)) {
         this.#configure(shard, next, now);
       }
+    }
+  }
+
+  /** Replaces the copies of shards that were just restored from this node's journal. */
+  #adoptRecovered(state: ControlState, now: Instant): void {
+    const { recoveries } = this.journals;
+    for (const shard of recoveries.isBusy ? state.shards : []) {
+      if (!recoveries.isSourceOf(shard)) continue;
+      this.#awaited.delete(shard.id);
+      this.#dropRead(shard.id);
+      this.#drop(shard.id);
+      const { store, time, inheritance } = recoveries.adopt(shard);
+      this.#open(store, state, { recovered: { time, now }, inheritance });
     }
   }
 
@@ -262,20 +285,20 @@ export class ShardTable {
   /** A store for an awaited copy; undefined when it is not wanted, or not any more. */
   openAwaited(shard: ShardId): ShardStore | undefined {
     if (!this.#awaited.has(shard)) return undefined;
-    this.#reading = shard;
+    this.#reading.add(shard);
     return this.#options.engine.open(shard);
   }
 
   /** Whether the store that {@link openAwaited} has given is still wanted. */
-  get isReading(): boolean {
-    return this.#reading !== undefined;
+  isReading(shard: ShardId): boolean {
+    return this.#reading.has(shard);
   }
 
   /** An awaited copy is there: it takes part from now on. */
   restore(store: ShardStore, copy: RestoredCopy, now: Instant): void {
     const shard = this.#state.shards[store.shard];
     this.#awaited.delete(store.shard);
-    this.#reading = undefined;
+    this.#reading.delete(store.shard);
     if (copy.dropped > 0) this.#reports.noteDroppedItems(store.shard, copy.dropped);
     this.#open(store, this.#state, { restored: { copy, now } });
     if (shard !== undefined) this.#configure(shard, this.#state, now);
@@ -301,6 +324,7 @@ export class ShardTable {
       sealed.push({ copy: { shard, lo, hi, last: driver.replica.last(), alone }, parts });
     }
     this.isSealed = true;
+    this.journals.stop();
     return sealed;
   }
 
@@ -399,7 +423,9 @@ export class ShardTable {
     for (const { shard, epoch } of asked) {
       const position = this.#drivers.get(shard)?.replica.position();
       if (position === undefined || !position.complete) continue;
-      const { epoch: tailEpoch, last, staged } = position;
+      const { epoch: tailEpoch, last } = position;
+      // The leader prefers an unstaged replica at the same position.
+      const staged = position.staged || this.#drivers.get(shard)?.replica.isPartial === true;
       answers.push({ shard, epoch, tailEpoch, position: last, staged });
     }
     return answers;
@@ -410,19 +436,21 @@ export class ShardTable {
     this.isStopped = true;
     this.#configsSince = undefined;
     this.#reports.events.finish();
+    this.#options.locks.stop();
     for (const driver of this.#drivers.values()) {
       driver.stop();
+      driver.journal.close();
       this.#options.engine.drop(driver.shard);
     }
+    this.journals.stop();
     this.#drivers.clear();
     this.#rows.length = 0;
-    this.#dropRead();
+    for (const shard of this.#reading) this.#dropRead(shard);
   }
 
-  /** Gives up the copy that is being read from the disk, if any. */
-  #dropRead(): void {
-    if (this.#reading !== undefined) this.#options.engine.drop(this.#reading);
-    this.#reading = undefined;
+  /** Gives up a copy if it is being read from the disk. */
+  #dropRead(shard: ShardId): void {
+    if (this.#reading.delete(shard)) this.#options.engine.drop(shard);
   }
 
   /** Whether this process is so busy that callers notice. Moves then have to wait. */
@@ -467,7 +495,7 @@ export class ShardTable {
     for (const [shard, epoch] of this.#awaited) {
       if (!isReplaced(epoch, state.shards[shard])) continue;
       this.#awaited.delete(shard);
-      if (shard === this.#reading) this.#dropRead();
+      this.#dropRead(shard);
     }
     const replaced = [...this.#drivers.values()].filter(({ record, shard }) => {
       // ⚑ replaced-copy-goes
@@ -476,14 +504,15 @@ export class ShardTable {
     if (replaced.length === 0) return;
     const shards = state.shards.filter(({ id }) => !this.#awaited.has(id));
     const joinings = joiningsOf(replaced, shards, this.#options.self);
+    const inheritances = joinings.map(({ merge, parts }) => mergedInheritance(merge, parts));
     const used = new Set(joinings.flatMap(({ parts }) => parts.map(({ copy }) => copy)));
     for (const copy of replaced) {
       if (used.has(copy)) this.#close(copy);
       else this.#drop(copy.shard);
     }
-    for (const joining of joinings) {
+    for (const [at, joining] of joinings.entries()) {
       const { store, merged } = join(this.#options.engine, joining, now);
-      this.#open(store, state, { merged });
+      this.#open(store, state, { merged, inheritance: inheritances[at] });
     }
   }
 
@@ -518,14 +547,18 @@ export class ShardTable {
     );
     const kept = state.shards[driver.shard]?.slots ?? held;
     const children = parts.map(({ id, slots }) => ({ shard: id, slots }));
+    const inheritance = driver.journal.handOff();
     const stores = this.#options.engine.fork(driver.shard, kept, children);
-    for (const store of stores) this.#open(store, state, { origin: driver });
+    for (const store of stores) this.#open(store, state, { origin: driver, inheritance });
   }
 
   #open(
     store: ShardStore,
     state: ControlState,
-    from: Pick<ShardDriverOptions, "origin" | "merged" | "restored"> = {},
+    from: Pick<
+      ShardDriverOptions,
+      "origin" | "merged" | "restored" | "recovered" | "inheritance"
+    > = {},
   ): ShardDriver {
     const { self, metrics, hasLease, mapVersion, trustsOutages, origins, loadEnds } = this.#options;
     const { shard } = store;
@@ -550,6 +583,10 @@ export class ShardTable {
       roomWaits: this.room.waits,
       loadWaiters: this.#loadWaiters,
       hotKeys: this.#options.hotKeys,
+      locks: this.#options.locks,
+      journals: this.journals,
+      state: this.#options.state,
+      submit: this.#options.submit,
       origins,
       loadEnds,
       hasLease,
@@ -577,6 +614,7 @@ export class ShardTable {
   #close(driver: ShardDriver): void {
     this.#dropAt.delete(driver.shard);
     driver.stop();
+    driver.journal.close();
     driver.replica.close();
     this.#drivers.delete(driver.shard);
     this.#rows[driver.shard] = undefined;

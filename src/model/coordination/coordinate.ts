@@ -17,7 +17,7 @@ import { demand, numberProblem } from "../argument-check.js";
 import { CacheError } from "../cache-error.js";
 import type { StepRequest } from "../data-request.js";
 import { limits } from "../limits.js";
-import type { PlainItems, StepItems } from "../step.js";
+import type { PlainItems, StepItems, StepPayload, StepProgram } from "../step.js";
 import {
   decide,
   free,
@@ -133,6 +133,28 @@ export function isLockInUse(bytes: Uint8Array): boolean {
   const value = decoded(bytes);
   if (value?.kind !== "lock") return false;
   return value.state.holder !== undefined || value.state.waiting.length > 0;
+}
+
+/** The lock that a call may take or renew; undefined = it is no such call, or will be rejected. */
+export function lockToGrant(
+  call: StepPayload,
+  namespace: PlainItems["namespace"],
+): LockWish | undefined {
+  if (!(call instanceof Uint8Array) || !isCoordination(call)) return undefined;
+  const asked = questions.decode(call);
+  if (asked.kind !== "lock" || asked.want === "leave") return undefined;
+  const { ttlMaxMs } = namespace.config;
+  if (ttlMaxMs > 0 && asked.ttlMs > ttlMaxMs + 1) return undefined;
+  return asked.want === "take" && lockObstacle(namespace) !== undefined ? undefined : asked;
+}
+
+/** A program that responds as if somebody else held the lock for so many milliseconds more. */
+export function withheldLock({ want, owner }: LockWish, heldMs: number): StepProgram {
+  return (_call, items) => {
+    const blocks = want === "take" && !items.hasWaited;
+    if (blocks) items.wait({ keys: [items.key], line: owner, msMax: heldMs });
+    return answers.encode({ kind: "lock", fenceToken: 0, ahead: 1, heldMs });
+  };
 }
 
 /** A store that cannot block requests omits `wait`; its callers poll. */

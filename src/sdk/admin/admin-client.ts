@@ -311,6 +311,19 @@ export class AdminClient {
   }
 
   /**
+   * Reopens a durable namespace without the journals of missing nodes, which may lose writes. The
+   * result's `id` is the number of shards that were waiting.
+   * @param options with `locks`, instead grants locks again although lost ones may still be held
+   */
+  recoverNamespace(
+    name: string,
+    options: AdminOptions & { readonly locks?: boolean | undefined } = {},
+  ): Promise<ChangeView> {
+    const request = { name, locks: options.locks ?? false };
+    return this.#calls.change(admin.recoverNamespace, request, options);
+  }
+
+  /**
    * Removes all items of a namespace, and resolves when every shard has done so.
    * @param options with `wait: false`, resolves once the flush is committed. Each shard removes its
    * items shortly afterwards, including those written in between.

@@ -82,6 +82,15 @@ export type ClusterStatus = VersionView & {
   };
   /** Raft voters that cannot vote because their data directory was replaced. */
   readonly lostVotes: readonly string[];
+  /** Namespaces that are closed for recovery, or grant no locks, in some shards. */
+  readonly recovering: readonly {
+    readonly name: string;
+    readonly shards: readonly number[];
+    /** The nodes whose journals it waits for. */
+    readonly awaited: readonly string[];
+    /** Whether it only grants no locks, until the lost ones have expired. */
+    readonly locksOnly: boolean;
+  }[];
   /** Redis requests of the last hour that Redis itself may have served, by reason. */
   readonly redisRejections?: Readonly<Record<string, number>>;
   /** The ids of the Raft voters. Older nodes report none. */
@@ -159,6 +168,13 @@ export type LossView = {
   readonly lostCount: number | "unknown";
   /** Whether the shard restarted empty and lost all its items. */
   readonly isEmptied: boolean;
+  /** Present if no failover happened, but an outage made items of these namespaces stale. */
+  readonly staleNamespaces?: readonly string[];
+  /**
+   * Present if durable namespaces fared differently. `closed`: a later loss has the outcome.
+   * `lossy`: recent writes may be missing, and deleted items may be back.
+   */
+  readonly durable?: "closed" | "exact" | "lossy" | "lost";
   /** The leader's Unix time of the failover in milliseconds; null if no longer in the history. */
   readonly time: number | null;
 };
@@ -253,6 +269,12 @@ export function clusterStatusOf(reply: cache.v1.GetStatusResponse): ClusterStatu
     },
     answeredBy: reply.answeredBy,
     lostVotes: reply.lostVotes,
+    recovering: reply.recovering.map(({ name, shards, awaited, locksOnly }) => ({
+      name: name ?? "",
+      shards: shards ?? [],
+      awaited: awaited ?? [],
+      locksOnly: locksOnly ?? false,
+    })),
     redisRejections: Object.fromEntries(
       reply.redisRejections.map(({ reason, count }) => [reason, count]),
     ),
@@ -301,7 +323,9 @@ export function lossViewOf(loss: cache.v1.Loss.$Properties): LossView {
     toEpoch: loss.toEpoch ?? 0,
     clean: loss.clean ?? false,
     lostCount: loss.lostCount ?? "unknown",
-    isEmptied: !loss.clean && !loss.keptThrough,
+    isEmptied: !loss.clean && !loss.keptThrough && !loss.staleNamespaces?.length,
+    ...(loss.durable ? { durable: loss.durable as NonNullable<LossView["durable"]> } : {}),
+    ...(loss.staleNamespaces?.length ? { staleNamespaces: loss.staleNamespaces } : {}),
     time: loss.time ?? null,
   };
 }

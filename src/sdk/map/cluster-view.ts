@@ -49,6 +49,10 @@ export type ClusterSettingsView = VersionView & {
   readonly autoSplit: boolean;
   /** Milliseconds to wait for a stopped node to return before its replicas are replaced. */
   readonly returnWaitMs: number;
+  /** After what replicas acknowledge writes of durable namespaces. Older nodes: `off`. */
+  readonly journal: "off" | "written" | "synced";
+  /** Milliseconds that durable namespaces wait for their last replicas; 0 = without limit. */
+  readonly recoveryTimeoutMs: number;
   /** The linked clusters that `wait: "all"` waits for. Absent if there are none. */
   readonly links?: readonly string[];
   /** The multi-region settings; null without a home region. */
@@ -79,7 +83,9 @@ export function clusterSettingsOf(reply: cache.v1.ClusterSettings): ClusterSetti
   const general = { leaseMs, copies, ...automatic, returnWaitMs: reply.returnWait };
   const regions = reply.regions ? regionSettingsOf(reply.regions) : null;
   const links = reply.links.length > 0 ? { links: reply.links } : {};
-  return { ...versionViewOf(version, reply), ...general, ...links, regions };
+  const journal = (reply.journal || "off") as ClusterSettingsView["journal"];
+  const durability = { journal, recoveryTimeoutMs: reply.recoveryTimeout };
+  return { ...versionViewOf(version, reply), ...general, ...durability, ...links, regions };
 }
 
 export function regionSettingsOf(

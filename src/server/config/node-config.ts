@@ -203,6 +203,7 @@ function checked(given: Given): NodeConfig {
   const redisProxy = optional("redisProxy");
   const isFree = insecureListen || tls !== undefined;
   for (const one of [listen, http, redis, redisProxy]) if (!isFree) demandLoopback(one);
+  const memoryBytes = memoryOf(text("memory") ?? usualMemory(), origin("memory"));
   return {
     id,
     data: isAbsolute(data) ? data : resolve(data),
@@ -219,7 +220,7 @@ function checked(given: Given): NodeConfig {
     join: join && addressesOf(join, origin("join")),
     rejoins: text("rejoin") === "true",
     peers: peersOf(text("peers"), origin("peers")),
-    memoryBytes: memoryOf(text("memory") ?? usualMemory(), origin("memory")),
+    memoryBytes,
     witness: text("witness") === "true",
     leaseMs: leaseOf(orDefault("leaseMs"), origin("leaseMs")),
     region: orDefault("region"),
@@ -229,7 +230,7 @@ function checked(given: Given): NodeConfig {
     splitAbove: text("splitAbove") === undefined ? undefined : number("splitAbove", 2, 2, 1000),
     autoUpgrade: isOn(orDefault("autoUpgrade"), origin("autoUpgrade")),
     rates: { perClient: rate("clientRate"), perUser: rate("userRate") },
-    stopMsMax: stopMsOf(orDefault("stopTimeout"), origin("stopTimeout")),
+    stopMsMax: stopMsOf(text("stopTimeout") ?? stopTimeoutFor(memoryBytes), origin("stopTimeout")),
     trustsOutages: isOn(orDefault("trustOutages"), origin("trustOutages")),
     processes: orDefault("processes"),
     namespaceMetrics: isOn(orDefault("namespaceMetrics"), origin("namespaceMetrics")),
@@ -296,6 +297,12 @@ function levelOf(text: string, origin: string): LogLevel {
 function isOn(text: string, origin: string): boolean {
   if (text === "on" || text === "off") return text === "on";
   throw new UsageError(`${origin} is "${text}"; it must be on or off`);
+}
+
+/** Time for the handover, and for a slow disk to write all items. The Helm chart uses the same. */
+function stopTimeoutFor(memoryBytes: number): string {
+  const ms = 5000 + Math.floor((20 * memoryBytes) / 2 ** 30) * 1000;
+  return `${Math.min(stopMsMost, Math.max(25_000, ms))}ms`;
 }
 
 function stopMsOf(text: string, origin: string): number {

@@ -114,8 +114,7 @@ export const nodeFields: Readonly<Record<string, NodeField>> = {
   stopTimeout: {
     value: "DURATION",
     type: string,
-    default: "25s",
-    help: "time limit for graceful shutdown, including the checkpoint",
+    help: "time limit for graceful shutdown (default: 5s plus 20s per GiB of memory, at least 25s)",
   },
   clientRate: { ...count, help: "requests per second per client on this node (default: no limit)" },
   userRate: { ...count, help: "requests per second per user on this node (default: no limit)" },

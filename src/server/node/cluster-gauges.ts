@@ -30,7 +30,8 @@ export class ClusterGauges {
     this.#measureHealth(metrics);
     let lost = 0;
     let unknown = 0;
-    for (const { lostCount } of losses) {
+    for (const { lostCount, staleIn } of losses) {
+      if (staleIn !== undefined) continue;
       if (lostCount === "unknown") unknown++;
       else lost += lostCount;
     }
@@ -52,6 +53,7 @@ export class ClusterGauges {
       ["holdfast_shards_lacking_copies", underReplicated],
       ["holdfast_shards_without_primary", total - serving],
       ["holdfast_voters_missing", missing.size],
+      ["holdfast_namespaces_closed", facts.recovering?.filter((one) => !one.locksOnly).length ?? 0],
       ["holdfast_healthy", isHealthy ? 1 : 0],
     ] as const;
     for (const [name, value] of gauges) {

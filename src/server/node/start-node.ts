@@ -26,6 +26,7 @@ import { busyShare } from "../../platform/busy-share.js";
 import { openCheckpoints } from "../../platform/checkpoint-file.js";
 import { watchDescriptors } from "../../platform/descriptor-watch.js";
 import { AddressInUseError, busyAddresses } from "../../platform/free-ports.js";
+import { JournalDirectory } from "../../platform/journal-directory.js";
 import { type OpenLogStore, openLogStore } from "../../platform/level-log-store.js";
 import { nodeTimers } from "../../platform/node-timers.js";
 import { TcpPeerTransport } from "../../platform/peer/tcp-peer-transport.js";
@@ -254,7 +255,8 @@ function leaving(node: NodeDriver, grpc: GrpcServer): RunningNode["leave"] {
 
 async function diskOf({ data }: NodeConfig, { store }: OpenLogStore, syncs: Latencies) {
   const checkpoints = await openCheckpoints(data);
-  return { logStore: timedLogStore(store, systemClock, syncs), checkpoints };
+  const journalFiles = new JournalDirectory(data);
+  return { logStore: timedLogStore(store, systemClock, syncs), checkpoints, journalFiles };
 }
 
 function httpServer(

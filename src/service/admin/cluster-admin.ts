@@ -27,7 +27,14 @@ export type VersionStatus = {
   readonly waitsFor: readonly string[];
 };
 
-const settingsOfVersion3 = ["return_wait", "auto_balance", "auto_split"];
+/** The cluster versions that introduced settings. */
+const laterSettings = {
+  return_wait: 3,
+  auto_balance: 3,
+  auto_split: 3,
+  journal: 4,
+  recovery_timeout: 4,
+};
 
 export class ClusterAdmin {
   readonly #node: NodeDriver;
@@ -57,11 +64,13 @@ export class ClusterAdmin {
   ): void {
     const parsed = parseClusterSettings(settings);
     const { clusterVersion: present } = this.#node.state;
-    const late = settingsOfVersion3.find((name) => Object.hasOwn(settings, name));
+    const late = Object.entries(laterSettings).find(
+      ([name, needed]) => Object.hasOwn(settings, name) && present < needed,
+    );
     if ("problems" in parsed)
       respond(refusedChange("INVALID_ARGUMENT", parsed.problems.join("; ")));
-    else if (late !== undefined && present < 3) {
-      respond({ ok: false, error: needsVersion(late, { needed: 3, present }) });
+    else if (late !== undefined) {
+      respond({ ok: false, error: needsVersion(late[0], { needed: late[1], present }) });
     } else {
       this.change(parsed.change, options, respond);
     }

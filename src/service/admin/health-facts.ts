@@ -2,6 +2,7 @@
 // the reports of all nodes.
 
 import type { ControlState } from "../../control/state/control-state.js";
+import { recoveringNamespaces } from "../../control/state/recovery-source.js";
 import { holdsItems } from "../../control/state/registry.js";
 import type { HealthFacts } from "../../model/cluster-health.js";
 import type { NodeId, ShardId } from "../../model/ids.js";
@@ -60,6 +61,7 @@ export function healthFacts(sources: HealthSources): HealthFacts {
       refusing: shards.filter((shard) => isRefusing(shard, state)).length,
     },
     leftOut: leftOutOf(settings),
+    recovering: recoveringNamespaces(state),
     members: members.map(({ id }) => id),
     silent: members.filter(({ id }) => !answers(id)).map(({ id }) => id),
     hasLeader: leader !== undefined,

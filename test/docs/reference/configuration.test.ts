@@ -33,6 +33,8 @@ const defaults: Readonly<Record<(typeof clusterSettingNames)[number], string | n
   auto_balance: "on",
   auto_split: "on",
   return_wait: durationText(defaultSettings.returnWaitMs),
+  journal: defaultSettings.journal,
+  recovery_timeout: durationText(defaultSettings.recoveryTimeoutMs),
   links: defaultSettings.links || "none",
   home: defaultSettings.home || "none",
   survive: defaultSettings.survive,

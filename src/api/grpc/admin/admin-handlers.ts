@@ -208,6 +208,11 @@ function changeHandlers(context: CallContext, backend: AdminBackend): UntypedSer
       kind: "flush-namespace",
       name,
     })),
+    recoverNamespace: command<cache.v1.RecoverNamespaceRequest>(({ name, locks }) => ({
+      kind: "recover-namespace",
+      name,
+      locks,
+    })),
     deleteNamespace: command<cache.v1.DeleteNamespaceRequest>(({ name }) => ({
       kind: "delete-namespace",
       name,

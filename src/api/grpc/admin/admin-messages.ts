@@ -9,6 +9,7 @@ import {
   type NodeRecord,
   readModeOf,
 } from "../../../control/state/control-state.js";
+import { recoveringNamespaces } from "../../../control/state/recovery-source.js";
 import { shardMapOf, shardStateOf } from "../../../control/state/shard-map-view.js";
 import { stateHash } from "../../../control/state/state-hash.js";
 import { cache } from "../../../gen/messages.js";
@@ -65,6 +66,7 @@ export function statusMessage(
     regions: settings.home === "" ? null : regionSettingsMessage(settings),
     voters: [...voters],
     silentVoters: [...silentVoters],
+    recovering: recoveringNamespaces(state),
     copies: copies ?? null,
   };
 }
@@ -157,6 +159,8 @@ function lossMessage(loss: LossRecord): cache.v1.Loss.$Properties {
     keptThrough,
     lostCount: lostCount === "unknown" ? null : lostCount,
     from: loss.from ?? null,
+    staleNamespaces: [...(loss.staleIn ?? [])],
+    durable: loss.durable ?? "",
   };
 }
 

@@ -57,6 +57,8 @@ function settingsMessage(
     autoBalance: settings.autoBalance,
     autoSplit: settings.autoSplit,
     returnWait: settings.returnWaitMs,
+    journal: settings.journal,
+    recoveryTimeout: settings.recoveryTimeoutMs,
     links: linksOf(settings),
     regions: settings.home === "" ? null : regionSettingsMessage(settings),
   };

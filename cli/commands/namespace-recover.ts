@@ -1,0 +1,24 @@
+// `cachectl namespace recover`: ends a namespace's wait for missing journals, or for lost locks.
+
+import type { Command } from "commander";
+import { argument, type RegisterVerb } from "../verb.js";
+
+export function addNamespaceRecover(namespace: Command, register: RegisterVerb): void {
+  const recover = namespace
+    .command("recover")
+    .description("reopen a durable namespace without its missing nodes; may lose writes")
+    .argument("<name>")
+    .option("--locks", "instead, grant locks again although lost ones may still be held");
+  register<{ locks?: boolean }>(recover, async (context, call) => {
+    const name = argument(call, 0);
+    const locks = call.options.locks === true;
+    const work = context.client.admin.recoverNamespace(name, { locks });
+    const { id: shards, index } = await context.change(`recovering ${name}`, work);
+    const what = locks ? "lost locks" : "missing nodes";
+    return context.emit({ name, shards, index }, () => {
+      if (shards === 0) return `${name} does not wait for ${what}`;
+      const next = locks ? "" : "; cachectl losses shows the outcome";
+      return `${name} no longer waits for ${what}${next}`;
+    });
+  });
+}

@@ -1,0 +1,47 @@
+// The settings that `cachectl namespace create --queue` stands for.
+
+import { newNamespaceConfig } from "../../src/model/namespace-config.js";
+import { canonicalName, parseNamespaceAssignments } from "../../src/model/namespace-schema.js";
+import type { Context } from "../context.js";
+
+const durable = "durable=true";
+const durableSince = 4;
+
+/** Job queues must lose nothing, and their scripts may use any key. */
+export const queueSettings: readonly string[] = [
+  "one_slot=true",
+  "eviction=none",
+  "write_concern=insync",
+  "trusted_outage=none",
+  "max_step_elements=1000000",
+  durable,
+];
+
+/** Adds the preset to the given settings, which take precedence. */
+export async function withQueueSettings(
+  context: Context,
+  given: readonly string[],
+): Promise<readonly string[]> {
+  const nameOf = (assignment: string): string => canonicalName(assignment.split("=")[0] ?? "");
+  const named = new Set(given.map(nameOf));
+  const all = [...queueSettings.filter((one) => !named.has(nameOf(one))), ...given];
+  const others = all.filter((one) => one !== durable);
+  // Other mistakes are reported by the caller.
+  if (named.has("durable") || !parseNamespaceAssignments(others, newNamespaceConfig).ok) return all;
+  const parsed = parseNamespaceAssignments(all, newNamespaceConfig);
+  const obstacle = parsed.ok ? await versionObstacle(context) : parsed.problems.join("; ");
+  if (obstacle === undefined) {
+    context.note(`--queue sets ${durable}: nodes journal this namespace to disk`);
+    return all;
+  }
+  context.note(
+    `warning: ${durable} is omitted, so a crash of all replicas loses jobs (${obstacle})`,
+  );
+  return others;
+}
+
+async function versionObstacle(context: Context): Promise<string | undefined> {
+  const { version } = await context.ask("the cluster version", (admin, how) => admin.status(how));
+  if (version >= durableSince) return undefined;
+  return `it needs cluster version ${durableSince}, and this cluster has ${version}`;
+}

@@ -1,0 +1,64 @@
+// Scans of one class of a shard's items, for checkpoints, the journal and outage reports.
+
+import type { NamespaceId } from "../model/ids.js";
+import { ItemRun } from "../model/item-run.js";
+import { type ItemClass, type WalkChunk, walkEnd } from "../model/shard-store.js";
+import type { Handle } from "./eviction/item-access.js";
+import type { Namespace } from "./namespace.js";
+import type { ShardState } from "./shard-state.js";
+import { walkSome } from "./walk.js";
+
+type Position = {
+  readonly from: number;
+  readonly maxBytes: number;
+  readonly room: Uint8Array | undefined;
+};
+
+/** The next items of a class. Only `durable` leaves out dead ones that are not freed yet. */
+export function walkClass(state: ShardState, only: ItemClass, at: Position): WalkChunk {
+  if (only === "durable") {
+    const isDurable = (namespace: Namespace, item: Handle): boolean =>
+      state.durable.includes(namespace.id) && !state.isDead(namespace, item);
+    return walkSome(state, at.from, at.maxBytes, at.room, isDurable);
+  }
+  const wantsEvictable = only === "evictable";
+  if (at.from === 0 && !wantsEvictable && !hasUnevictable(state)) {
+    return { items: ItemRun.of([]), skipped: [], to: walkEnd, done: true };
+  }
+  const isWanted = (namespace: Namespace, item: Handle): boolean =>
+    namespace.droppedAt === 0 && isEvictable(state, namespace, item) === wantsEvictable;
+  return walkSome(state, at.from, at.maxBytes, at.room, isWanted);
+}
+
+function isEvictable(state: ShardState, namespace: Namespace, item: Handle): boolean {
+  return namespace.evicts && !state.isDirty(namespace, item);
+}
+
+function hasUnevictable({ dirty, namespaces, waitingItems }: ShardState): boolean {
+  if (!dirty.isEmpty || waitingItems !== undefined) return true;
+  return [...namespaces.values()].some(({ evicts, owner }) => !evicts && owner !== 0);
+}
+
+export function dropEvictableCollections(state: ShardState): void {
+  if (state.index.size === 0) return;
+  const collections: Handle[] = [];
+  for (const item of state.all()) {
+    const isPaged = state.items.hasExtras(item) && state.items.kept(item).pages !== undefined;
+    if (isPaged && state.ownerOf(item).evicts) collections.push(item);
+  }
+  for (const item of collections) state.take(item, false);
+}
+
+export function countStale(
+  state: ShardState,
+  ids: ReadonlySet<NamespaceId>,
+): ReadonlyMap<NamespaceId, number> {
+  const counts = new Map<NamespaceId, number>();
+  for (const item of state.all()) {
+    const namespace = state.ownerOf(item);
+    if (!ids.has(namespace.id) || state.isPage(namespace, item)) continue;
+    if (namespace.softenedBy(item) === undefined || state.isDead(namespace, item)) continue;
+    counts.set(namespace.id, (counts.get(namespace.id) ?? 0) + 1);
+  }
+  return counts;
+}

@@ -1,0 +1,132 @@
+// The commands that reopen a closed shard (PROTOCOL §21): nodes offer their journals, the chosen
+// one restores the shard, and an operator may end the wait for the others.
+
+import type { Epoch } from "../../model/ids.js";
+import { firstSequence } from "../../model/sequence.js";
+import {
+  followersOf,
+  type Member,
+  memberText,
+  type Offer,
+  type RecoveryMember,
+  type Shard,
+  sameMember,
+  withFollowers,
+  withoutMember,
+} from "../../model/shard-map.js";
+import type { Draft } from "../state/draft.js";
+import { durableNamespaces, hasItemsIn } from "../state/durable-namespaces.js";
+import { sourceOf } from "../state/recovery-source.js";
+import { isCurrent } from "../state/registry.js";
+import type { CommandResult, MakeOffers, RecoverNamespace, Restore } from "./command.js";
+import { withLockWait } from "./lock-waits.js";
+import { Batch, conflict, done, refused } from "./outcome.js";
+import { recoveryMember } from "./recovery-sets.js";
+import { hasEpochsLeft, installed } from "./shard-change.js";
+
+export function applyOffers(draft: Draft, { by, items }: MakeOffers): CommandResult {
+  if (!isCurrent(draft.nodes, by)) return refused(draft, "CONFLICT", `${memberText(by)} is stale`);
+  const batch = new Batch(draft);
+  for (const { shard: id, since, last, isWhole, isIntact, isFailed, isOverdue } of items) {
+    batch.shard(id, (shard) => {
+      const { recovery } = shard;
+      if (recovery?.since !== since) return conflict(`shard ${id} is not closed since ${since}`);
+      const member = membershipOf(draft, shard, by);
+      // ⚑ exact-needs-membership
+      const isExact = isIntact && member !== undefined && last >= member.floor;
+      const offer = { by, last, isWhole, isExact, isFailed };
+      // A repeated offer keeps its place, which breaks ties.
+      const at = recovery.offers.findIndex((one) => one.by.node === by.node);
+      const offers = at < 0 ? [...recovery.offers, offer] : recovery.offers.with(at, offer);
+      const next = { ...recovery, offers, isOverdue: recovery.isOverdue || isOverdue };
+      draft.putShard({ ...shard, recovery: next });
+      return undefined;
+    });
+  }
+  return batch.result();
+}
+
+function membershipOf(draft: Draft, shard: Shard, by: Member): RecoveryMember | undefined {
+  const storeId = draft.nodes.get(by.node)?.storeId;
+  return shard.recoverySet?.find((one) => one.node === by.node && one.storeId === storeId);
+}
+
+/**
+ * Starts the shard cold once more, on the node that has replayed its durable data. The interim
+ * primary need not be fenced: every later lease makes it apply this entry first, and the source
+ * waits for the earlier ones.
+ */
+export function applyRestore(draft: Draft, { shard: id, since, by }: Restore): CommandResult {
+  const batch = new Batch(draft);
+  batch.shard(id, (shard) => {
+    const source = sourceOf(draft, shard);
+    const isChosen = source.kind === "restore" && sameMember(source.offer.by, by);
+    if (shard.recovery?.since !== since || !isChosen || !hasEpochsLeft(shard)) {
+      return conflict(`${memberText(by)} is not the source of shard ${id}`);
+    }
+    restore(draft, shard, source.offer);
+    return undefined;
+  });
+  return batch.result();
+}
+
+function restore(draft: Draft, shard: Shard, { by, isExact }: Offer): void {
+  const { id, recovery, primary: from } = shard;
+  if (recovery === undefined) return;
+  const epoch = draft.index as Epoch;
+  draft.endHandOver(shard, "superseded");
+  // ⚑ restore-waits-for-interim-lease
+  const takeover = "fenced";
+  const next = installed(shard, { index: epoch, primary: by, takeover, beginning: "cold" });
+  const namespaces = durableNamespaces(draft).flatMap(({ id: namespace, config }) => {
+    // ⚑ on-loss-empty
+    const isAccepted = isExact || config.onLoss === "restore";
+    return isAccepted && recovery.namespaces.includes(namespace) ? [namespace] : [];
+  });
+  const member = recoveryMember(draft, next, by);
+  // Until its new segment is written, an exact source can offer the old ones again.
+  const floor = (isExact && membershipOf(draft, shard, by)?.floor) || member.floor;
+  const reopened: Shard = {
+    ...next,
+    backups: [],
+    joining: [],
+    inSync: [by],
+    staleEpoch: undefined,
+    recovery: undefined,
+    recoverySet: [{ ...member, floor }],
+    restored: { epoch, since: recovery.since, by, start: firstSequence(next.ordinal), namespaces },
+  };
+  const followers = withoutMember(followersOf(shard), by);
+  draft.putShard(withLockWait(draft, withFollowers(reopened, followers)));
+  // ⚑ lossy-recovery-is-recorded
+  const durable = isExact ? "exact" : "lossy";
+  const loss = { shard: id, fromEpoch: shard.epoch, toEpoch: epoch, from, clean: false };
+  draft.addLoss({ ...loss, keptThrough: 0, lostCount: "unknown", durable });
+  const reason = isExact ? "no acknowledged write is lost" : "recent writes may be lost";
+  draft.note({ kind: "restore", shards: [id], from: from?.node ?? "", to: by.node, reason });
+}
+
+/** The result's value is the number of shards that stopped waiting. */
+export function applyRecoverNamespace(draft: Draft, command: RecoverNamespace): CommandResult {
+  const { name, locks } = command;
+  const namespace = draft.namespaces.get(name);
+  if (namespace === undefined) {
+    return refused(draft, "UNKNOWN_NAMESPACE", `namespace "${name}" does not exist`);
+  }
+  const shards = draft.shards.flatMap((shard): Shard[] => {
+    const { recovery, lockWait, slots } = shard;
+    if (!locks) {
+      const isClosed = namespace.config.durable && hasItemsIn(namespace, slots);
+      return isClosed && recovery ? [{ ...shard, recovery: { ...recovery, isForced: true } }] : [];
+    }
+    const others = lockWait?.namespaces.filter(({ id }) => id !== namespace.id) ?? [];
+    if (lockWait === undefined || others.length === lockWait.namespaces.length) return [];
+    const shorter = others.length === 0 ? undefined : { ...lockWait, namespaces: others };
+    return [{ ...shard, lockWait: shorter }];
+  });
+  if (shards.length === 0) return done(draft);
+  for (const shard of shards) draft.putShard(shard);
+  const reason = `${name} no longer waits for ${locks ? "lost locks" : "missing journals"}`;
+  draft.note({ kind: "recovery-wait", shards: shards.map(({ id }) => id), reason });
+  return done(draft, shards.length);
+}

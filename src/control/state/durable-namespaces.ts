@@ -1,0 +1,31 @@
+// Finds the durable namespaces of the cluster and of a shard (PROTOCOL §21).
+
+import type { NamespaceId } from "../../model/ids.js";
+import { homeSlotOf } from "../../model/one-slot.js";
+import type { SlotRange } from "../../model/shard-map.js";
+import type { ControlState, NamespaceRecord } from "./control-state.js";
+
+type Namespaces = Pick<ControlState, "namespaces">;
+
+/** Every entry and every shard asks, and a cluster may have thousands of namespaces. */
+const known = new WeakMap<ControlState["namespaces"], readonly NamespaceRecord[]>();
+
+/** In the order of their ids. */
+export function durableNamespaces({ namespaces }: Namespaces): readonly NamespaceRecord[] {
+  const durable =
+    known.get(namespaces) ??
+    [...namespaces.values()].filter(({ config }) => config.durable).sort((a, b) => a.id - b.id);
+  known.set(namespaces, durable);
+  return durable;
+}
+
+/** Whether keys of the namespace can be in these slots. */
+export function hasItemsIn({ id, config }: NamespaceRecord, { lo, hi }: SlotRange): boolean {
+  if (!config.oneSlot) return true;
+  const home = homeSlotOf(id);
+  return lo <= home && home <= hi;
+}
+
+export function durableIdsIn(state: Namespaces, slots: SlotRange): NamespaceId[] {
+  return durableNamespaces(state).flatMap((one) => (hasItemsIn(one, slots) ? [one.id] : []));
+}

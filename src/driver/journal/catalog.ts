@@ -1,0 +1,158 @@
+// The segments in a node's journal: their headers, whether they are synced, and which of them are
+// still needed (PROTOCOL §21).
+
+import type { Slot, StoreId } from "../../model/ids.js";
+import type { SlotRange } from "../../model/shard-map.js";
+import { slotCount } from "../../model/slot.js";
+import type { JournalFiles } from "../../ports/journal-files.js";
+import type { StoreError } from "../../ports/log-store.js";
+import { type SegmentHeader, segmentHeader } from "./segment-format.js";
+import { readSegment } from "./segment-reader.js";
+import { overlapOf, withoutRange } from "./slot-ranges.js";
+import type { Task } from "./task.js";
+
+export type Segment = {
+  readonly file: number;
+  /** undefined = it is unreadable, so it may have had any slots. */
+  readonly header: SegmentHeader | undefined;
+  /** `open` = a replica appends to it. The others never change their contents. */
+  state: "open" | "closed" | "synced" | "failed";
+  /** Whether this process has synced it up to the end of its base. */
+  hasSyncedBase: boolean;
+  /** What this process has appended. */
+  bytes: number;
+};
+
+type Done = (error: StoreError | undefined) => void;
+
+const allSlots: SlotRange = { lo: 0 as Slot, hi: (slotCount - 1) as Slot };
+
+export function slotsOf({ header }: Segment): SlotRange {
+  return header?.slots ?? allSlots;
+}
+
+export class Catalog {
+  readonly files: JournalFiles;
+  /** Whether the segments of earlier processes are known. */
+  isLoaded: boolean;
+  readonly #segments = new Map<number, Segment>();
+  readonly #earlier: readonly number[];
+
+  constructor(files: JournalFiles) {
+    this.files = files;
+    this.#earlier = files.list();
+    this.isLoaded = this.#earlier.length === 0;
+  }
+
+  /** Reads the headers of earlier processes. Segments of another store are left alone. */
+  *load(storeId: StoreId): Task<void> {
+    for (const file of this.#earlier) {
+      const header = yield* this.#headerOf(file);
+      if (header === "torn") this.files.remove(file);
+      else if (header === undefined || header.storeId === storeId) {
+        this.#segments.set(file, { file, header, state: "closed", hasSyncedBase: false, bytes: 0 });
+      }
+    }
+    this.isLoaded = true;
+  }
+
+  get(file: number): Segment | undefined {
+    return this.#segments.get(file);
+  }
+
+  newestFirst(): Segment[] {
+    return [...this.#segments.values()].sort((a, b) => b.file - a.file);
+  }
+
+  get hasClosed(): boolean {
+    for (const { state } of this.#segments.values()) if (state !== "open") return true;
+    return false;
+  }
+
+  /** @throws {Error} if the disk fails */
+  create(header: SegmentHeader): Segment {
+    const file = this.files.create();
+    const segment: Segment = { file, header, state: "open", hasSyncedBase: false, bytes: 0 };
+    this.#segments.set(file, segment);
+    return segment;
+  }
+
+  close(segment: Segment): void {
+    segment.state = "closed";
+    this.files.close(segment.file);
+  }
+
+  remove({ file }: Segment): void {
+    this.#segments.delete(file);
+    this.files.remove(file);
+  }
+
+  /** Syncs these segments, each after the closed ones that it continues. */
+  sync(segments: readonly Segment[], done: Done): void {
+    const [segment, ...rest] = segments;
+    if (segment === undefined) done(undefined);
+    else if (segment.state === "synced" || !this.#segments.has(segment.file)) this.sync(rest, done);
+    else if (segment.state === "failed") done({ message: "an earlier segment cannot be synced" });
+    else {
+      this.sync(this.#parentsOf(segment), (error) => {
+        if (error !== undefined) done(error);
+        else this.#syncOne(segment, (own) => (own ? done(own) : this.sync(rest, done)));
+      });
+    }
+  }
+
+  /**
+   * Deletes the closed segments whose slots all have a newer base.
+   * @param neededOf the parts of these slots that this node must still be able to restore
+   */
+  collect(neededOf: (slots: SlotRange) => readonly SlotRange[]): void {
+    const ancestors = new Set<Segment>();
+    const bases: SlotRange[] = [];
+    const obsolete: Segment[] = [];
+    for (const segment of this.newestFirst()) {
+      const slots = slotsOf(segment);
+      const isInUse = segment.state === "open" || ancestors.has(segment);
+      if (isInUse) for (const parent of this.#parentsOf(segment)) ancestors.add(parent);
+      else {
+        const newer = bases.filter((base) => overlapOf(base, slots) !== undefined);
+        // ⚑ segments-await-newer-bases
+        const uncovered = newer.reduce(withoutRange, neededOf(slots));
+        if (uncovered.length === 0) obsolete.push(segment);
+      }
+      if (segment.hasSyncedBase) bases.push(slots);
+    }
+    // Oldest first: without its successor, a segment would seem to be up to date.
+    for (const segment of obsolete.reverse()) this.remove(segment);
+  }
+
+  #syncOne(segment: Segment, done: Done): void {
+    const isClosed = segment.state !== "open";
+    this.files.sync(segment.file, (error) => {
+      if (isClosed && segment.state !== "failed") segment.state = error ? "failed" : "synced";
+      done(this.#segments.has(segment.file) ? error : undefined);
+    });
+  }
+
+  #parentsOf({ header, hasSyncedBase }: Segment): Segment[] {
+    if (header === undefined || hasSyncedBase) return [];
+    return header.parents.flatMap(({ file }) => this.#segments.get(file) ?? []);
+  }
+
+  *#headerOf(file: number): Task<SegmentHeader | "torn" | undefined> {
+    let header: SegmentHeader | undefined;
+    try {
+      const isSound = yield* readSegment({
+        files: this.files,
+        file,
+        bytesMax: 1,
+        take: ({ body }) => {
+          header = segmentHeader.decode(body);
+          return undefined;
+        },
+      });
+      return header ?? (isSound ? "torn" : undefined);
+    } catch {
+      return undefined;
+    }
+  }
+}

@@ -1,0 +1,186 @@
+// The journal of one process (PROTOCOL §21): it opens the journals of its replicas, deletes
+// obsolete segments, takes part in recoveries, and hands over shards whose journal has failed.
+
+import type { Instant } from "../../base/time.js";
+import type { ControlState } from "../../control/state/control-state.js";
+import type { ShardId, StoreId } from "../../model/ids.js";
+import {
+  hasMember,
+  holdersOf,
+  type Merge,
+  type MergedPart,
+  type Shard,
+  type SlotRange,
+} from "../../model/shard-map.js";
+import type { ShardStore } from "../../model/shard-store.js";
+import type { JournalFiles } from "../../ports/journal-files.js";
+import type { Metrics } from "../../ports/metrics.js";
+import type { Timer } from "../../ports/timers.js";
+import type { Replica } from "../../replication/replica.js";
+import { Catalog } from "./catalog.js";
+import { Recoveries, type RecoveriesParts } from "./recoveries.js";
+import {
+  type Inheritance,
+  type JournalPace,
+  type JournalSurroundings,
+  ShardJournal,
+} from "./shard-journal.js";
+import { overlapOf } from "./slot-ranges.js";
+import { runTask, type Task } from "./task.js";
+
+/** What this file needs of a shard's driver. */
+type JournaledShard = {
+  readonly shard: ShardId;
+  readonly record: Shard | undefined;
+  readonly store: ShardStore;
+  readonly replica: Replica;
+  readonly journal: ShardJournal;
+};
+
+export type JournalsOptions = Omit<RecoveriesParts, "catalog" | "onProgress"> & {
+  readonly storeId: StoreId;
+  readonly files: JournalFiles;
+  readonly metrics: Metrics;
+  readonly pace: JournalPace | undefined;
+  readonly copies: ReadonlyMap<ShardId, JournaledShard>;
+};
+
+const usualPace = { slackBytes: 8 * 1024 * 1024, chunkBytes: 256 * 1024, chunkPauseMs: 0 };
+/** Milliseconds between two passes while there is work. */
+const tendMs = 250;
+
+export class Journals {
+  readonly recoveries: Recoveries;
+  readonly #options: JournalsOptions;
+  readonly #catalog: Catalog;
+  readonly #surroundings: JournalSurroundings;
+  readonly #cancelLoad: () => void;
+  #timer: Timer | undefined;
+  #isDue = false;
+  #isStopped = false;
+
+  constructor(options: JournalsOptions) {
+    const { self, storeId, files, clock, timers, logger, metrics } = options;
+    this.#options = options;
+    const catalog = new Catalog(files);
+    this.#catalog = catalog;
+    this.recoveries = new Recoveries({ ...options, catalog, onProgress: this.#tendSoon });
+    this.#surroundings = {
+      catalog,
+      clock,
+      timers,
+      writer: { storeId, incarnation: self.incarnation },
+      pace: options.pace ?? usualPace,
+      onClosed: this.#tendSoon,
+      onError: ({ message: reason }) => {
+        metrics.count("holdfast_journal_errors_total");
+        logger.error("cannot write the journal; retrying", { reason });
+        this.#tendSoon();
+      },
+    };
+    this.#cancelLoad = catalog.isLoaded ? () => undefined : runTask(this.#load());
+  }
+
+  /** A journal for a replica; see {@link ShardJournal}. */
+  open(onChange: () => void, inheritance: Inheritance | undefined): ShardJournal {
+    return new ShardJournal(this.#surroundings, onChange, inheritance);
+  }
+
+  now(): Instant {
+    return this.#options.clock.now();
+  }
+
+  /** Call it after the replicas have got a new control state. */
+  follow(state: ControlState, before: ControlState, now: Instant): void {
+    if (state.shards !== before.shards) this.recoveries.follow(state, now);
+    if (this.recoveries.isBusy) this.#tendSoon();
+  }
+
+  /** Calls back once the closed segments are synced, or cannot be. */
+  syncClosed(done: () => void): void {
+    const closed = this.#catalog.newestFirst().filter(({ state }) => state === "closed");
+    this.#catalog.sync(closed, done);
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#timer?.cancel();
+    this.#cancelLoad();
+    this.recoveries.stop();
+  }
+
+  *#load(): Task<void> {
+    yield* this.#catalog.load(this.#options.storeId);
+    this.#tendSoon();
+  }
+
+  readonly #tendSoon = (): void => {
+    if (this.#isDue) return;
+    this.#isDue = true;
+    this.#options.timers.soon(() => {
+      this.#isDue = false;
+      this.#tend();
+    });
+  };
+
+  #tend(): void {
+    if (this.#isStopped) return;
+    const { clock, timers, state } = this.#options;
+    const catalog = this.#catalog;
+    this.recoveries.tend(clock.now());
+    if (catalog.isLoaded) catalog.collect((slots) => this.#neededOf(slots, state()));
+    const failed = [...this.#options.copies.values()].filter(({ journal }) => journal.hasFailed);
+    if (failed.length === 0 && !this.recoveries.isBusy && !catalog.hasClosed) return;
+    this.#timer ??= timers.after(tendMs, () => {
+      this.#timer = undefined;
+      this.#handOverFailed();
+      this.#tend();
+    });
+  }
+
+  #handOverFailed(): void {
+    for (const { shard, record, replica, journal } of this.#options.copies.values()) {
+      if (journal.isReady || !journal.hasFailed || !replica.isPrimary()) continue;
+      if (record === undefined || record.inSync.length < 2 || record.pendingOp) continue;
+      const reason = `${this.#options.self.node} cannot write its journal`;
+      // ⚑ failed-primary-hands-over
+      this.#options.submit({ kind: "hand-over-shard", shard, to: undefined, reason }, false);
+    }
+  }
+
+  #neededOf(slots: SlotRange, state: ControlState): SlotRange[] {
+    return state.shards.flatMap((shard) => {
+      const shared = overlapOf(shard.slots, slots);
+      return shared !== undefined && this.#mayRecover(shard, state) ? [shared] : [];
+    });
+  }
+
+  /** Whether a recovery of the shard may need the older segments of this node. */
+  #mayRecover(shard: Shard, { settings }: ControlState): boolean {
+    const { self, copies } = this.#options;
+    const { recovery, recoverySet, inSync } = shard;
+    if (recovery !== undefined) return true;
+    // The replica may know of a durable namespace before this node's control state does.
+    const isDurable = (copies.get(shard.id)?.store.durable.length ?? 0) > 0;
+    if (recoverySet === undefined && !isDurable) return false;
+    if (settings.journal === "off" && hasMember(inSync, self)) return false;
+    const isMember = recoverySet?.some(({ node }) => node === self.node) ?? false;
+    return isMember || hasMember(holdersOf(shard), self) || inSync.length < settings.copies;
+  }
+}
+
+/** Closes the journals of a merge's parts; undefined = the merged replica needs a base first. */
+export function mergedInheritance(
+  { last, time }: Merge,
+  parts: readonly (MergedPart & { readonly copy: JournaledShard })[],
+): Inheritance | undefined {
+  const all = parts.flatMap(({ copy, slots, behindMs }) => {
+    const own = copy.journal.handOff();
+    if (own === undefined || own.merge !== undefined) return [];
+    return [{ ...own, parents: own.parents.map((parent) => ({ ...parent, slots, behindMs })) }];
+  });
+  if (all.length < parts.length) return undefined;
+  const parents = all.flatMap((one) => one.parents);
+  const lacking = new Set(all.flatMap((one) => [...one.lacking]));
+  return { parents, merge: { last, time }, mode: undefined, lacking };
+}

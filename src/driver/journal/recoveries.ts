@@ -1,0 +1,209 @@
+// A node's part in the recovery of closed shards (PROTOCOL §21): it offers what its journal has,
+// and if its offer is chosen, replays it and asks for the shard. No leader is involved, because the
+// source follows from the control state.
+
+import { after, type Instant, longAgo } from "../../base/time.js";
+import type { Command, OfferItem } from "../../control/commands/command.js";
+import type { ControlState } from "../../control/state/control-state.js";
+import { durableNamespaces } from "../../control/state/durable-namespaces.js";
+import { sourceOf } from "../../control/state/recovery-source.js";
+import type { Epoch, Sequence, ShardId, ShardTime } from "../../model/ids.js";
+import { noSequence } from "../../model/sequence.js";
+import { type Member, type Shard, sameMember } from "../../model/shard-map.js";
+import type { ShardStore } from "../../model/shard-store.js";
+import type { Clock } from "../../ports/clock.js";
+import type { Logger } from "../../ports/logger.js";
+import type { Catalog } from "./catalog.js";
+import { Replay, type ReplayParts } from "./replay.js";
+import type { Inheritance } from "./shard-journal.js";
+import { type Piece, type Survey, survey } from "./survey.js";
+import { runTask, type Task } from "./task.js";
+
+export type RecoveriesParts = Omit<ReplayParts, "files" | "scratch"> & {
+  readonly self: Member;
+  readonly catalog: Catalog;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly state: () => ControlState;
+  readonly submit: (command: Command, retry: boolean) => void;
+  /** Asks for a call of {@link Recoveries.tend}. */
+  readonly onProgress: () => void;
+};
+
+/** The data with which a shard reopens. */
+export type Recovered = {
+  readonly store: ShardStore;
+  readonly time: ShardTime;
+  readonly inheritance: Inheritance;
+};
+
+type Replayed = Piece & { readonly store: ShardStore };
+
+/** This node's work on one closure of one shard. */
+type Attempt = {
+  readonly since: Epoch;
+  readonly seenAt: Instant;
+  /** `failed` = the journal cannot be read, or does not fit into memory. */
+  phase: "new" | "surveying" | "surveyed" | "replaying" | "replayed" | "failed";
+  survey?: Survey;
+  replay?: Replay;
+  replayed?: readonly Replayed[];
+  cancel?: () => void;
+  submittedAt: Instant;
+};
+
+/** Milliseconds until a command without effect is submitted again. */
+const repeatMs = 500;
+/** Shards whose files are read at the same time. */
+const tasksMax = 4;
+
+export class Recoveries {
+  readonly #parts: RecoveriesParts;
+  readonly #attempts = new Map<ShardId, Attempt>();
+  readonly #scratch = { opened: 0 };
+  #tasks = 0;
+
+  constructor(parts: RecoveriesParts) {
+    this.#parts = parts;
+  }
+
+  get isBusy(): boolean {
+    return this.#attempts.size > 0;
+  }
+
+  /** Call it once the replicas follow a new shard map, so that closed shards write nothing. */
+  follow({ shards }: ControlState, now: Instant): void {
+    for (const [id, attempt] of this.#attempts) {
+      if (shards[id]?.recovery?.since === attempt.since) continue;
+      this.#attempts.delete(id);
+      discard(attempt);
+    }
+    for (const { id, recovery } of shards) {
+      if (recovery === undefined || this.#attempts.has(id)) continue;
+      const times = { seenAt: now, submittedAt: longAgo };
+      this.#attempts.set(id, { since: recovery.since, phase: "new", ...times });
+    }
+  }
+
+  /** Starts due work, and submits what the control state lacks. */
+  tend(now: Instant): void {
+    const { catalog, self, submit } = this.#parts;
+    const state = this.#parts.state();
+    const items: OfferItem[] = [];
+    for (const [id, attempt] of catalog.isLoaded ? this.#attempts : []) {
+      const shard = state.shards[id];
+      if (shard === undefined) continue;
+      const source = sourceOf(state, shard);
+      const isSource = source.kind === "restore" && sameMember(source.offer.by, self);
+      if (attempt.phase === "new") this.#start(attempt, "surveying", this.#survey(shard, attempt));
+      if (attempt.phase === "surveyed" && isSource) {
+        this.#start(attempt, "replaying", this.#replay(shard, attempt));
+      }
+      if (now < after(attempt.submittedAt, repeatMs)) continue;
+      const offer = this.#missingOffer(shard, attempt, now);
+      const restores = isSource && attempt.phase === "replayed";
+      if (offer !== undefined) items.push(offer);
+      if (restores) submit({ kind: "restore", shard: id, since: attempt.since, by: self }, false);
+      if (offer !== undefined || restores) attempt.submittedAt = now;
+    }
+    if (items.length > 0) submit({ kind: "offer", by: self, items }, false);
+  }
+
+  /** Whether the shard has just been restored from this node's offer. */
+  isSourceOf({ id, restored, coldEpoch }: Shard): boolean {
+    if (restored?.epoch !== coldEpoch || !sameMember(restored.by, this.#parts.self)) return false;
+    return this.#attempts.get(id)?.since === restored.since;
+  }
+
+  /** Turns the replayed data into the store of a shard that {@link isSourceOf} and has none. */
+  adopt({ id, restored }: Shard): Recovered {
+    const { engine, clock } = this.#parts;
+    const replayed = this.#attempts.get(id)?.replayed ?? [];
+    // If the clock moved backwards, items rather live too long than disappear.
+    const timeOf = ({ time, wall }: Piece) => time + Math.max(0, Math.floor(clock.wall() - wall));
+    const times = replayed.map(timeOf);
+    const time = Math.max(1, ...times) as ShardTime;
+    const merge = { last: ((restored?.start ?? 1) - 1) as Sequence, time };
+    const parts = replayed.map(({ file, bytes, slots, store, last }, at) => {
+      for (const { id: namespace } of store.namespaces()) {
+        // ⚑ restores-named-namespaces
+        if (restored?.namespaces.includes(namespace)) continue;
+        store.apply(last, { kind: "drop", namespace, version: 0 }, time);
+      }
+      const behindMs = time - (times[at] ?? time);
+      return { file, bytes, slots, behindMs, shard: store.shard, lost: [] };
+    });
+    const inheritance = { parents: parts, merge, mode: undefined, lacking: new Set<never>() };
+    return { store: engine.merge(id, parts, merge), time, inheritance };
+  }
+
+  stop(): void {
+    for (const attempt of this.#attempts.values()) discard(attempt);
+    this.#attempts.clear();
+  }
+
+  #missingOffer({ id, recovery }: Shard, attempt: Attempt, now: Instant): OfferItem | undefined {
+    const { since, phase, survey, seenAt } = attempt;
+    const isFailed = phase === "failed";
+    if (recovery === undefined || (survey === undefined && !isFailed)) return undefined;
+    const { recoveryTimeoutMs } = this.#parts.state().settings;
+    // ⚑ recovery-waits-for-timeout
+    const isOverdue = recoveryTimeoutMs > 0 && now >= after(seenAt, recoveryTimeoutMs);
+    const known = recovery.offers.find(({ by }) => sameMember(by, this.#parts.self));
+    if (known?.isFailed === isFailed && (recovery.isOverdue || !isOverdue)) return undefined;
+    const { pieces = [], isWhole = false, isIntact = false } = survey ?? {};
+    const lasts = pieces.map(({ last }) => last);
+    const last = lasts.length === 0 ? noSequence : (Math.min(...lasts) as Sequence);
+    return { shard: id, since, last, isWhole, isIntact, isFailed, isOverdue };
+  }
+
+  #start(attempt: Attempt, phase: Attempt["phase"], work: Task<void>): void {
+    if (this.#tasks >= tasksMax) return;
+    attempt.phase = phase;
+    attempt.cancel = runTask(this.#guarded(attempt, work));
+  }
+
+  *#guarded(attempt: Attempt, work: Task<void>): Task<void> {
+    this.#tasks++;
+    try {
+      yield* work;
+    } catch (error) {
+      attempt.phase = "failed";
+      attempt.replay?.discard();
+      const reason = error instanceof Error ? error.message : String(error);
+      this.#parts.logger.error("cannot recover from the journal; restart to retry", { reason });
+    } finally {
+      this.#tasks--;
+      attempt.submittedAt = longAgo;
+      this.#parts.onProgress();
+    }
+  }
+
+  *#survey({ slots, recovery }: Shard, attempt: Attempt): Task<void> {
+    const { catalog, self, state } = this.#parts;
+    const namespaces = durableNamespaces(state()).filter(({ id }) => {
+      return recovery?.namespaces.includes(id);
+    });
+    attempt.survey = yield* survey(catalog, { slots, namespaces, incarnation: self.incarnation });
+    attempt.phase = "surveyed";
+  }
+
+  *#replay({ id }: Shard, attempt: Attempt): Task<void> {
+    const { engine, timers, catalog, clock, logger } = this.#parts;
+    const { pieces = [], scans = new Map() } = attempt.survey ?? {};
+    const began = clock.now();
+    const parts = { engine, timers, files: catalog.files, scratch: this.#scratch };
+    const replay = new Replay(parts, scans);
+    attempt.replay = replay;
+    const replayed: Replayed[] = [];
+    for (const piece of pieces) replayed.push({ ...piece, store: yield* replay.storeOf(piece) });
+    attempt.replayed = replayed;
+    attempt.phase = "replayed";
+    logger.info("journal replayed", { shard: id, tookMs: Math.round(clock.now() - began) });
+  }
+}
+
+function discard({ cancel, replay }: Attempt): void {
+  cancel?.();
+  replay?.discard();
+}

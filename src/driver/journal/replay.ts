@@ -1,0 +1,123 @@
+// Replays surveyed segments into scratch stores, which belong to no shard (PROTOCOL §21). Splits
+// and merges are repeated with the engine's own operations, so each store only sees the
+// invalidations of the shard that it stands for.
+
+import { assert } from "../../base/assert.js";
+import { Reader } from "../../base/binary.js";
+import type { ShardId } from "../../model/ids.js";
+import { itemRun } from "../../model/item-run.js";
+import { limits } from "../../model/limits.js";
+import { isWithin, type SlotRange } from "../../model/shard-map.js";
+import type { CacheEngine, ShardStore } from "../../model/shard-store.js";
+import type { JournalFiles } from "../../ports/journal-files.js";
+import type { Timers } from "../../ports/timers.js";
+import { decodeStreamRecord } from "../../replication/stream-record.js";
+import { type Frame, frameKinds, type Parent } from "./segment-format.js";
+import { readSegment } from "./segment-reader.js";
+import { overlapOf } from "./slot-ranges.js";
+import type { Scan } from "./survey.js";
+import type { Task } from "./task.js";
+
+export type ReplayParts = {
+  readonly engine: CacheEngine;
+  readonly files: JournalFiles;
+  readonly timers: Timers;
+  /** Counts the scratch stores of this process. */
+  readonly scratch: { opened: number };
+};
+
+/** Items that are moved between two pauses. */
+const movesPerTurn = 8192;
+
+export class Replay {
+  readonly #parts: ReplayParts;
+  readonly #scans: ReadonlyMap<number, Scan>;
+  readonly #stores = new Set<ShardId>();
+
+  constructor(parts: ReplayParts, scans: ReadonlyMap<number, Scan>) {
+    this.#parts = parts;
+    this.#scans = scans;
+  }
+
+  /**
+   * A store with the items of exactly these slots.
+   * @throws {Error} when a file has changed, or memory runs out
+   */
+  *storeOf({ file, bytes, slots }: Omit<Parent, "behindMs">): Task<ShardStore> {
+    const scan = this.#scans.get(file);
+    assert(scan !== undefined, "a replayed segment was surveyed");
+    const usesBase = scan.baseEndAt <= bytes;
+    const store = usesBase ? this.#open() : yield* this.#inherited(scan, slots);
+    let read = 0;
+    yield* readSegment({
+      files: this.#parts.files,
+      file,
+      bytesMax: bytes,
+      take: (frame, end) => {
+        read = end;
+        applyFrame(store, frame, usesBase);
+        return undefined;
+      },
+    });
+    if (read < bytes) throw new Error(`journal segment ${file} is damaged at byte ${read}`);
+    // ⚑ replay-keeps-its-slots
+    if (!isWithin(scan.header.slots, slots)) this.#parts.engine.fork(store.shard, slots, []);
+    yield* this.#settle(store);
+    return store;
+  }
+
+  /** Frees the stores that nobody has merged into a shard. */
+  discard(): void {
+    for (const id of this.#stores) this.#parts.engine.drop(id);
+    this.#stores.clear();
+  }
+
+  *#inherited({ header }: Scan, wanted: SlotRange): Task<ShardStore> {
+    const parts: (Parent & { readonly store: ShardStore })[] = [];
+    for (const parent of header.parents) {
+      const slots = overlapOf(parent.slots, wanted);
+      if (slots === undefined) continue;
+      parts.push({ ...parent, slots, store: yield* this.storeOf({ ...parent, slots }) });
+    }
+    const [first] = parts;
+    if (first === undefined || header.merge === undefined) return first?.store ?? this.#open();
+    const pasts = parts.map(({ store, slots, behindMs }) => {
+      return { shard: store.shard, slots, behindMs, lost: [] };
+    });
+    const merged = this.#parts.engine.merge(this.#nextId(), pasts, header.merge);
+    merged.countFor(false);
+    yield* this.#settle(merged);
+    return merged;
+  }
+
+  *#settle(store: ShardStore): Task<void> {
+    while (!store.receiveWaiting(movesPerTurn)) yield (resume) => this.#parts.timers.soon(resume);
+  }
+
+  #open(): ShardStore {
+    const store = this.#parts.engine.open(this.#nextId());
+    store.countFor(false);
+    return store;
+  }
+
+  #nextId(): ShardId {
+    const id = (limits.shardsMax + this.#parts.scratch.opened++) as ShardId;
+    this.#stores.add(id);
+    return id;
+  }
+}
+
+/** A base is read like a full resynchronization: each chunk stands among the records around it. */
+function applyFrame(store: ShardStore, { kind, body, last }: Frame, usesBase: boolean): void {
+  if (kind === frameKinds.tables) store.importTables(body.slice());
+  else if (kind === frameKinds.items && usesBase) store.seed(itemRun.read(new Reader(body)));
+  else if (kind === frameKinds.baseEnd && usesBase) store.complete(last);
+  else if (kind === frameKinds.records) {
+    for (const reader = new Reader(body); reader.offset < body.length; ) {
+      const { sequence, record, time } = decodeStreamRecord(reader);
+      store.apply(sequence, record, time);
+    }
+    // Replaced collections and expired items would otherwise take more memory than they ever did.
+    store.sweep(last, 8 + (body.length >>> 6));
+  }
+}

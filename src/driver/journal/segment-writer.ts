@@ -1,0 +1,92 @@
+// Appends the frames of one segment: a replica's records, and between them the chunks of its base.
+
+import type { Writer } from "../../base/binary.js";
+import { emptyBytes } from "../../base/bytes.js";
+import { itemRun } from "../../model/item-run.js";
+import { type ShardStore, walkEnd } from "../../model/shard-store.js";
+import type { StreamRecord } from "../../replication/message.js";
+import { encodeStreamRecord } from "../../replication/stream-record.js";
+import type { Catalog, Segment } from "./catalog.js";
+import {
+  beginFrame,
+  endFrame,
+  type FrameKind,
+  frameKinds,
+  type Position,
+  type SegmentHeader,
+  segmentHeader,
+} from "./segment-format.js";
+
+/** The memory of every chunk, which is copied into its frame at once. */
+const chunkRoom = new Uint8Array(272 * 1024);
+
+/** Every method that writes throws if the disk fails. */
+export class SegmentWriter {
+  readonly segment: Segment;
+  readonly header: SegmentHeader;
+  /** The bytes of its tables and base, as far as they are written. */
+  baseBytes = 0;
+  readonly #catalog: Catalog;
+  readonly #position: () => Position;
+  #records: Writer | undefined;
+  #cursor = 0;
+
+  constructor(catalog: Catalog, header: SegmentHeader, position: () => Position) {
+    this.#catalog = catalog;
+    this.#position = position;
+    this.header = header;
+    this.segment = catalog.create(header);
+  }
+
+  get hasBase(): boolean {
+    return this.#cursor === walkEnd;
+  }
+
+  /** @param store undefined = the segment only marks the end of journaling */
+  begin(store: ShardStore | undefined): void {
+    this.#write(frameKinds.header, segmentHeader.encode(this.header));
+    if (store !== undefined) this.#write(frameKinds.tables, store.exportTables("durable"));
+    this.baseBytes = this.segment.bytes;
+  }
+
+  /** Buffers a record. Those of one flush share a frame, so a step is never torn. */
+  add(entry: StreamRecord): void {
+    this.#records ??= beginFrame(1024);
+    encodeStreamRecord(this.#records, entry);
+  }
+
+  /** Writes the buffered records. Without any, it still records the position. */
+  flush(): void {
+    const records = this.#records ?? beginFrame(0);
+    this.#records = undefined;
+    this.#append(frameKinds.records, records);
+  }
+
+  /** Writes the next chunk of the base. No record may be buffered. */
+  writeChunk(store: ShardStore, chunkBytes: number): void {
+    const { items, to } = store.walkAll(this.#cursor, chunkBytes, chunkRoom, "durable");
+    if (items.length > 0) {
+      const writer = beginFrame(items.bytes.length + 8);
+      itemRun.write(writer, items);
+      this.#append(frameKinds.items, writer);
+      this.baseBytes += items.bytes.length;
+    }
+    if (to >= walkEnd) this.#write(frameKinds.baseEnd, emptyBytes);
+    this.#cursor = Math.min(to, walkEnd);
+  }
+
+  end(): void {
+    this.#write(frameKinds.end, emptyBytes);
+  }
+
+  #write(kind: FrameKind, body: Uint8Array): void {
+    this.#append(kind, beginFrame(body.length).raw(body));
+  }
+
+  #append(kind: FrameKind, writer: Writer): void {
+    const { files } = this.#catalog;
+    const frame = endFrame(writer, kind, this.#position(), files);
+    files.append(this.segment.file, frame);
+    this.segment.bytes += frame.length;
+  }
+}

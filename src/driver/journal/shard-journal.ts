@@ -1,0 +1,424 @@
+// The journal of one replica (PROTOCOL §21): it writes the records of durable namespaces to a
+// segment, and tells replication how far it may acknowledge. Every new segment gets a base in the
+// background. Until that is complete, it either continues its parents or is not ready.
+// Hot path: bench:durable.
+
+import { assert } from "../../base/assert.js";
+import type { DataRecord } from "../../model/data-record.js";
+import type { NamespaceId, Sequence } from "../../model/ids.js";
+import type { JournalMode } from "../../model/settings.js";
+import { isWithin, type Shard } from "../../model/shard-map.js";
+import type { Clock } from "../../ports/clock.js";
+import type { StoreError } from "../../ports/log-store.js";
+import type { Timer, Timers } from "../../ports/timers.js";
+import type { CopyJournal, JournaledCopy } from "../../replication/copy-journal.js";
+import type { StreamRecord } from "../../replication/message.js";
+import type { Catalog, Segment } from "./catalog.js";
+import type { Position, SegmentHeader } from "./segment-format.js";
+import { SegmentWriter } from "./segment-writer.js";
+
+/** How a new segment gets the items from before it without waiting for its base. */
+export type Inheritance = Pick<SegmentHeader, "parents" | "merge"> & {
+  /** The mode that all parents were written in; undefined = none, or they were ended. */
+  readonly mode: JournalMode | undefined;
+  /** The namespaces with items that the parents do not have. */
+  readonly lacking: ReadonlySet<NamespaceId>;
+};
+
+export type JournalPace = {
+  /** A segment is replaced once it exceeds twice its live data by this many bytes. */
+  readonly slackBytes: number;
+  /** The size of a base's chunks, and the pause between them. */
+  readonly chunkBytes: number;
+  readonly chunkPauseMs: number;
+};
+
+/** What the journals of one process share. */
+export type JournalSurroundings = {
+  readonly catalog: Catalog;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly writer: Pick<SegmentHeader, "storeId" | "incarnation">;
+  readonly pace: JournalPace;
+  /** Segments may have become obsolete. */
+  readonly onClosed: () => void;
+  readonly onError: (error: StoreError) => void;
+};
+
+const none = Number.POSITIVE_INFINITY as Sequence;
+/** The sync interval of `journal=written`. */
+const syncMs = 1000;
+/** Milliseconds until a failed journal starts over: at first, and at most. */
+const retryMs = { first: 1000, most: 8000 };
+/** A base scans all items of the shard, so each of them postpones the next by this many bytes. */
+const slackPerItem = 16;
+
+export class ShardJournal implements CopyJournal {
+  /** Whether the disk failed, and no later segment is ready yet. */
+  hasFailed = false;
+  /** True during the call of `onChange` that reports the first of a series of failures. */
+  hasJustFailed = false;
+  isClosed = false;
+  readonly #parts: JournalSurroundings;
+  readonly #onChange: () => void;
+  #attached: JournaledCopy | undefined;
+  #shard: Shard | undefined;
+  #mode: JournalMode = "off";
+  #writer: SegmentWriter | undefined;
+  #inheritance: Inheritance | undefined;
+  /** Closed segments that must be synced before the open one counts as synced. */
+  #predecessors: Segment[] = [];
+  /** Whether acknowledgements wait for syncs. */
+  #isStrict = false;
+  /** The sequence before the first record that is buffered, not synced, or in the running sync. */
+  #buffered = none;
+  #unsynced = none;
+  #syncing = none;
+  #isSyncing = false;
+  #isDirty = false;
+  /** The latest TIME record, which is written only once a record of a durable namespace follows. */
+  #time: StreamRecord | undefined;
+  #reviewAtBytes = 0;
+  #syncTimer: Timer | undefined;
+  #retryTimer: Timer | undefined;
+  #retryMs = retryMs.first;
+
+  /** @param onChange called when `isReady`, `hasFailed` or `safeThrough` changes by itself */
+  constructor(parts: JournalSurroundings, onChange: () => void, inheritance?: Inheritance) {
+    this.#parts = parts;
+    this.#onChange = onChange;
+    this.#inheritance = inheritance;
+  }
+
+  attach(copy: JournaledCopy): void {
+    this.#attached = copy;
+  }
+
+  /** Call it before the replica gets the shard's new record. */
+  configure(shard: Shard, mode: JournalMode): void {
+    const before = this.#shard;
+    if (before !== undefined && before.coldEpoch !== shard.coldEpoch) {
+      // ⚑ closing-retains-the-data
+      this.retain();
+      this.abandon();
+    } else if (before !== undefined && !isWithin(before.slots, shard.slots)) this.handOff();
+    this.#shard = shard;
+    this.changeMode(mode);
+  }
+
+  changeMode(mode: JournalMode): void {
+    this.#mode = mode;
+    this.#review();
+  }
+
+  get isReady(): boolean {
+    const writer = this.#writer;
+    if (writer !== undefined) return !writer.header.needsBase || writer.segment.hasSyncedBase;
+    return (this.#wantedMode() ?? "off") === "off";
+  }
+
+  safeThrough(last: Sequence): Sequence {
+    return Math.min(last, this.#buffered, this.#unsynced, this.#syncing) as Sequence;
+  }
+
+  applied(entry: StreamRecord, previous: Sequence): void {
+    const { record } = entry;
+    const isBoundary = record.kind === "epoch" || record.kind === "durable";
+    if (isBoundary) this.#review();
+    const writer = this.#writer;
+    if (writer === undefined) {
+      this.#inheritance = undefined;
+      return;
+    }
+    if (record.kind === "time") {
+      this.#time = { sequence: entry.sequence, time: entry.time, record };
+      return;
+    }
+    if (!isBoundary) {
+      if (!concerns(record, writer.header.namespaces)) return;
+      if (this.#time !== undefined) writer.add(this.#time);
+      this.#time = undefined;
+      writer.add(entry);
+    }
+    if (this.#buffered === none) this.#buffered = previous;
+  }
+
+  flush(): void {
+    const writer = this.#writer;
+    if (writer === undefined) this.#review();
+    else if (this.#buffered !== none && this.#attempt(() => this.#writeBuffered(writer))) {
+      if (writer.segment.bytes >= this.#reviewAtBytes) this.#compactIfLarge(writer);
+    }
+  }
+
+  /** With `journal=off`, the data would be gone from memory, so it is written now, all at once. */
+  retain(): void {
+    const { store } = this.#copy();
+    if (this.#wantedMode() !== "off" || store.durable.length === 0) return;
+    this.#closeSegment();
+    this.#attempt(() => {
+      const writer = this.#openSegment("off", undefined);
+      writer.begin(store);
+      while (!writer.hasBase) writer.writeChunk(store, this.#parts.pace.chunkBytes);
+    });
+    this.#closeSegment();
+  }
+
+  abandon(): void {
+    this.#inheritance = undefined;
+    const writer = this.#writer;
+    if (writer === undefined) return;
+    const end = (): void => {
+      this.#writeBuffered(writer);
+      writer.end();
+    };
+    this.#attempt(end);
+    this.#closeSegment();
+    this.#parts.catalog.sync(this.#predecessors.splice(0), () => undefined);
+    this.#forgetPending();
+  }
+
+  /** Closes the segment, and tells how another one can continue it after a split or merge. */
+  handOff(): Inheritance | undefined {
+    if (this.#inheritance !== undefined || this.hasFailed) return this.#inheritance;
+    const lacking = new Set(this.#copy().store.populated());
+    const writer = this.#writer;
+    const isUsable = writer !== undefined && writer.header.mode !== "off" && this.isReady;
+    if (writer !== undefined && !this.#attempt(() => this.#writeBuffered(writer))) return undefined;
+    this.#closeSegment();
+    this.#inheritance = { parents: [], merge: undefined, mode: undefined, lacking };
+    if (!isUsable) return this.#inheritance;
+    const { header, segment } = writer;
+    for (const id of header.namespaces) lacking.delete(id);
+    const parent = { file: segment.file, bytes: segment.bytes, slots: header.slots, behindMs: 0 };
+    // A parent that still waits for its first sync passes that wait on.
+    const mode = this.#isStrict ? undefined : header.mode;
+    this.#inheritance = { parents: [parent], merge: undefined, mode, lacking };
+    return this.#inheritance;
+  }
+
+  /** The replica is dropped, or its process ends. */
+  close(): void {
+    this.abandon();
+    this.isClosed = true;
+    this.#retryTimer?.cancel();
+  }
+
+  #copy(): JournaledCopy {
+    assert(this.#attached !== undefined, "a journal belongs to a replica");
+    return this.#attached;
+  }
+
+  /** undefined = the replica is incomplete, or from before the shard's last cold start. */
+  #wantedMode(): JournalMode | undefined {
+    const { complete, lineage, store } = this.#copy();
+    // ⚑ journal-follows-valid-data
+    const isValid = complete && lineage[0]?.epoch === (this.#shard?.coldEpoch ?? -1);
+    if (!isValid || this.isClosed) return undefined;
+    return store.durable.length === 0 ? "off" : this.#mode;
+  }
+
+  /** Starts a new segment if the open one does not match the mode and the namespaces. */
+  #review(): void {
+    const { durable } = this.#copy().store;
+    const header = this.#writer?.header;
+    const isInherited = (this.#inheritance?.parents.length ?? 0) > 0;
+    if (header === undefined && durable.length === 0 && !isInherited && !this.hasFailed) return;
+    const mode = this.#wantedMode();
+    if (mode === undefined || this.#retryTimer !== undefined) return;
+    if (header === undefined && mode === "off" && !isInherited && !this.hasFailed) return;
+    const isSame = header?.mode === mode && (mode === "off" || header.namespaces === durable);
+    if (!isSame) this.#rotate(mode);
+  }
+
+  #rotate(mode: JournalMode): void {
+    const { store } = this.#copy();
+    const inherited = this.handOff();
+    this.#inheritance = undefined;
+    if (this.#retryTimer !== undefined) return;
+    // ⚑ new-namespace-needs-base
+    const isContinued = store.durable.every((id) => inherited?.lacking.has(id) === false);
+    // A power cut must not reveal an earlier segment that seems to have all acknowledged writes.
+    // ⚑ first-sync-is-awaited
+    this.#isStrict = mode === "synced" || inherited?.mode !== mode || !isContinued;
+    const empty = { parents: [], merge: undefined };
+    this.#attempt(() => {
+      const from = mode === "off" ? empty : isContinued ? inherited : undefined;
+      const writer = this.#openSegment(mode, from);
+      writer.begin(mode === "off" ? undefined : store);
+      this.#wrote(this.#copy().last);
+      if (mode !== "off") this.#continueBase(writer);
+    });
+    this.#parts.timers.soon(this.#onChange);
+  }
+
+  #openSegment(mode: JournalMode, from?: Pick<Inheritance, "parents" | "merge">): SegmentWriter {
+    const { catalog, writer } = this.#parts;
+    assert(this.#shard !== undefined, "a journal has its shard's record");
+    const header: SegmentHeader = {
+      ...writer,
+      bootId: catalog.files.bootId,
+      mode,
+      slots: this.#shard.slots,
+      namespaces: this.#copy().store.durable,
+      needsBase: from === undefined,
+      parents: from?.parents ?? [],
+      merge: from?.merge,
+    };
+    this.#reviewAtBytes = 0;
+    this.#time = undefined;
+    this.#writer = new SegmentWriter(catalog, header, this.#position);
+    return this.#writer;
+  }
+
+  readonly #position = (): Position => {
+    const { clock } = this.#parts;
+    const copy = this.#copy();
+    return { last: copy.last, time: copy.clock.now(clock.now()), wall: clock.wall() };
+  };
+
+  #closeSegment(): void {
+    const writer = this.#writer;
+    if (writer === undefined) return;
+    const { catalog, onClosed } = this.#parts;
+    this.#writer = undefined;
+    this.#syncTimer?.cancel();
+    this.#syncTimer = undefined;
+    this.#isSyncing = false;
+    this.#unsynced = Math.min(this.#unsynced, this.#syncing) as Sequence;
+    this.#syncing = none;
+    catalog.close(writer.segment);
+    if (writer.header.needsBase && !writer.hasBase) catalog.remove(writer.segment);
+    else this.#predecessors.push(writer.segment);
+    onClosed();
+  }
+
+  #writeBuffered(writer: SegmentWriter): void {
+    const previous = this.#buffered;
+    if (previous === none) return;
+    writer.flush();
+    this.#buffered = none;
+    this.#wrote(previous);
+  }
+
+  #wrote(previous: Sequence): void {
+    this.#isDirty = true;
+    // ⚑ synced-ack-awaits-sync
+    if (this.#isStrict && previous < this.#unsynced) this.#unsynced = previous;
+    this.#scheduleSync();
+  }
+
+  #continueBase(writer: SegmentWriter): void {
+    const { timers, pace } = this.#parts;
+    const write = (): void => {
+      if (this.#writer !== writer) return;
+      this.#attempt(() => {
+        // The chunk shows their effects, and a page edit must not be applied twice.
+        this.#writeBuffered(writer);
+        writer.writeChunk(this.#copy().store, pace.chunkBytes);
+        this.#wrote(none);
+        if (!writer.hasBase) this.#continueBase(writer);
+      });
+    };
+    if (pace.chunkPauseMs === 0) timers.soon(write);
+    else timers.after(pace.chunkPauseMs, write);
+  }
+
+  #compactIfLarge(writer: SegmentWriter): void {
+    const { slackBytes } = this.#parts.pace;
+    const { header, segment, baseBytes } = writer;
+    this.#reviewAtBytes = segment.bytes + slackBytes / 8;
+    if (!segment.hasSyncedBase || segment.bytes - baseBytes < slackBytes) return;
+    let limit = slackBytes;
+    for (const { namespace, bytes, items } of this.#copy().store.stats()) {
+      limit += header.namespaces.includes(namespace) ? 2 * bytes : slackPerItem * items;
+    }
+    if (segment.bytes > limit) this.#rotate(header.mode);
+  }
+
+  #scheduleSync(): void {
+    const writer = this.#writer;
+    if (writer === undefined || this.#isSyncing || !this.#isDirty) return;
+    if (this.#isStrict || (writer.hasBase && !writer.segment.hasSyncedBase)) this.#sync(writer);
+    else this.#syncTimer ??= this.#parts.timers.after(syncMs, () => this.#sync(writer));
+  }
+
+  #sync(writer: SegmentWriter): void {
+    const { hasBase, segment } = writer;
+    this.#syncTimer?.cancel();
+    this.#syncTimer = undefined;
+    this.#isSyncing = true;
+    this.#isDirty = false;
+    this.#syncing = this.#unsynced;
+    this.#unsynced = none;
+    this.#parts.catalog.sync([...this.#predecessors, segment], (error) => {
+      if (this.#writer !== writer) return;
+      if (error === undefined) this.#synced(writer, hasBase);
+      else {
+        this.#fail(error);
+        segment.state = "failed";
+      }
+    });
+  }
+
+  #synced({ header, segment }: SegmentWriter, hasBase: boolean): void {
+    const isNewBase = hasBase && !segment.hasSyncedBase;
+    const isAwaited = this.#isStrict || isNewBase;
+    segment.hasSyncedBase = hasBase;
+    this.#predecessors = [];
+    this.#isSyncing = false;
+    this.#syncing = none;
+    this.#isStrict = header.mode === "synced";
+    if (!this.#isStrict) this.#unsynced = none;
+    if (this.isReady) {
+      this.hasFailed = false;
+      this.#retryMs = retryMs.first;
+    }
+    if (header.mode === "off") {
+      this.#closeSegment();
+      this.#forgetPending();
+    }
+    this.#scheduleSync();
+    if (isNewBase) this.#parts.onClosed();
+    if (isAwaited) this.#onChange();
+  }
+
+  /** Returns whether the disk took the writes. */
+  #attempt(write: () => void): boolean {
+    try {
+      write();
+      return true;
+    } catch (error) {
+      this.#fail({ message: error instanceof Error ? error.message : String(error) });
+      return false;
+    }
+  }
+
+  /** The segment keeps all that was acknowledged, since nothing durable is from now on. */
+  #fail(error: StoreError): void {
+    this.hasJustFailed = !this.hasFailed;
+    this.#closeSegment();
+    this.#forgetPending();
+    this.#inheritance = undefined;
+    this.hasFailed = true;
+    this.#parts.onError(error);
+    this.#retryTimer ??= this.#parts.timers.after(this.#retryMs, () => {
+      this.#retryTimer = undefined;
+      this.#review();
+    });
+    this.#retryMs = Math.min(2 * this.#retryMs, retryMs.most);
+    this.#onChange();
+    this.hasJustFailed = false;
+  }
+
+  #forgetPending(): void {
+    this.#buffered = none;
+    this.#unsynced = none;
+    this.#predecessors = [];
+  }
+}
+
+function concerns(record: DataRecord, namespaces: readonly NamespaceId[]): boolean {
+  if ("namespace" in record) return namespaces.includes(record.namespace);
+  return record.kind === "distrust" || record.kind === "distrust-loaded";
+}

@@ -1,0 +1,159 @@
+// Verifies a node's segments for a closed shard, and finds the newest state of each of its slots
+// that can be replayed (PROTOCOL §21).
+
+import type { NamespaceRecord } from "../../control/state/control-state.js";
+import { hasItemsIn } from "../../control/state/durable-namespaces.js";
+import type { Incarnation } from "../../model/ids.js";
+import type { SlotRange } from "../../model/shard-map.js";
+import { type Catalog, type Segment, slotsOf } from "./catalog.js";
+import { frameKinds, type Position, type SegmentHeader } from "./segment-format.js";
+import { readSegment } from "./segment-reader.js";
+import { overlapOf, withoutRange } from "./slot-ranges.js";
+import { resultOf, type Task } from "./task.js";
+
+/** The valid frames of a segment. Offsets are those of a frame's end; infinite = it is missing. */
+export type Scan = {
+  readonly header: SegmentHeader;
+  bytes: number;
+  tablesAt: number;
+  baseEndAt: number;
+  position: Position | undefined;
+  isEnded: boolean;
+  isDamaged: boolean;
+};
+
+/** The state of some slots, as far as a segment is valid. */
+export type Piece = Position & {
+  readonly file: number;
+  readonly bytes: number;
+  readonly slots: SlotRange;
+};
+
+export type Survey = {
+  /** In the order of their slots. */
+  readonly pieces: readonly Piece[];
+  /** Whether they have all slots of all namespaces. */
+  readonly isWhole: boolean;
+  /** Whether they also have everything that this node acknowledged. */
+  readonly isIntact: boolean;
+  /** By file, for the pieces and the segments that they continue. */
+  readonly scans: ReadonlyMap<number, Scan>;
+};
+
+export type SurveyQuestion = {
+  readonly slots: SlotRange;
+  readonly namespaces: readonly NamespaceRecord[];
+  /** That of this process. */
+  readonly incarnation: Incarnation;
+};
+
+/** `unfinished` = nothing was acknowledged on the strength of the segment. */
+type Verdict = "usable" | "unfinished" | "broken";
+
+const missing = Number.POSITIVE_INFINITY;
+
+/** @throws {Error} when a file cannot be read */
+export function* survey(catalog: Catalog, question: SurveyQuestion): Task<Survey> {
+  const scanner = new Scanner(catalog);
+  const namespacesIn = (slots: SlotRange): NamespaceRecord[] =>
+    question.namespaces.filter((namespace) => hasItemsIn(namespace, slots));
+  const pieces: Piece[] = [];
+  let open = [question.slots];
+  let [isWhole, isIntact] = [true, true];
+  for (const segment of catalog.newestFirst()) {
+    const shared = open.flatMap((range) => overlapOf(range, slotsOf(segment)) ?? []);
+    for (const slots of shared.filter((range) => namespacesIn(range).length > 0)) {
+      const verdict = yield* scanner.judge(segment.file, slots);
+      const scan = scanner.scans.get(segment.file);
+      // ⚑ damage-is-never-exact
+      if (verdict === "broken" || scan?.isDamaged === true) isIntact = false;
+      if (verdict !== "usable" || scan?.position === undefined) continue;
+      const error = yield* syncOf(catalog, segment);
+      isIntact &&= error === undefined && hasKeptItsTail(scan, catalog, question);
+      isWhole &&= namespacesIn(slots).every(({ id }) => scan.header.namespaces.includes(id));
+      pieces.push({ ...scan.position, file: segment.file, bytes: scan.bytes, slots });
+      open = withoutRange(open, slots);
+    }
+  }
+  isWhole &&= open.every((slots) => namespacesIn(slots).length === 0);
+  pieces.sort((a, b) => a.slots.lo - b.slots.lo);
+  return { pieces, isWhole, isIntact: isIntact && isWhole, scans: scanner.scans };
+}
+
+function* syncOf(catalog: Catalog, segment: Segment): Task<unknown> {
+  if (segment.state === "failed") return "failed";
+  if (segment.state === "synced") return undefined;
+  return yield* resultOf((done) => catalog.files.sync(segment.file, done));
+}
+
+function hasKeptItsTail(
+  { header, isEnded }: Scan,
+  { files }: Catalog,
+  { incarnation }: SurveyQuestion,
+): boolean {
+  if (header.mode === "off") return header.incarnation === incarnation;
+  // ⚑ written-needs-its-boot
+  return header.mode === "synced" || isEnded || header.bootId === files.bootId;
+}
+
+class Scanner {
+  readonly scans = new Map<number, Scan>();
+  readonly #catalog: Catalog;
+
+  constructor(catalog: Catalog) {
+    this.#catalog = catalog;
+  }
+
+  /** Whether a segment yields the items of these slots. @param bytes default: all valid ones */
+  *judge(file: number, slots: SlotRange, bytes?: number): Task<Verdict> {
+    const scan = yield* this.#scan(file);
+    if (scan === undefined) return "broken";
+    const { header } = scan;
+    // ⚑ parent-must-be-complete
+    if (bytes !== undefined && scan.bytes < bytes) {
+      // After a power cut, a segment may exist although the end of its parent was never synced.
+      const isCut = !scan.isDamaged && header.bootId !== this.#catalog.files.bootId;
+      return isCut ? "unfinished" : "broken";
+    }
+    const end = bytes ?? scan.bytes;
+    // ⚑ base-counts-when-complete
+    if (scan.baseEndAt <= end) return "usable";
+    // Writes were acknowledged without a journal from here on.
+    if (header.mode === "off") return "broken";
+    if (header.needsBase || scan.tablesAt > end) return "unfinished";
+    for (const parent of header.parents) {
+      const shared = overlapOf(parent.slots, slots);
+      const verdict = shared && (yield* this.judge(parent.file, shared, parent.bytes));
+      if (verdict !== undefined && verdict !== "usable") return verdict;
+    }
+    return "usable";
+  }
+
+  *#scan(file: number): Task<Scan | undefined> {
+    const header = this.#catalog.get(file)?.header;
+    if (header === undefined || this.scans.has(file)) return this.scans.get(file);
+    const offsets = { bytes: 0, tablesAt: missing, baseEndAt: missing };
+    const scan: Scan = {
+      header,
+      ...offsets,
+      position: undefined,
+      isEnded: false,
+      isDamaged: false,
+    };
+    const isSound = yield* readSegment({
+      files: this.#catalog.files,
+      file,
+      take: ({ kind, last, time, wall }, end) => {
+        scan.bytes = end;
+        scan.position = { last, time, wall };
+        if (kind === frameKinds.tables) scan.tablesAt = end;
+        if (kind === frameKinds.baseEnd) scan.baseEndAt = end;
+        scan.isEnded = kind === frameKinds.end;
+        return undefined;
+      },
+    });
+    scan.isDamaged = !isSound;
+    this.scans.set(file, scan);
+    return scan;
+  }
+}

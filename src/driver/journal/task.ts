@@ -1,0 +1,26 @@
+// Runs a generator that waits for callbacks, since the driver has no promises.
+
+/** Yields functions that start an operation and call back when it has ended. */
+export type Task<T> = Generator<(resume: () => void) => void, T, void>;
+
+/** Waits for the result of an operation. It must not call back synchronously. */
+export function* resultOf<T>(start: (done: (result: T) => void) => void): Task<T> {
+  let result: T | undefined;
+  yield (resume) => {
+    start((value) => {
+      result = value;
+      resume();
+    });
+  };
+  return result as T;
+}
+
+/** Runs a task until it ends or the returned function cancels it, which runs its `finally`. */
+export function runTask(task: Task<void>): () => void {
+  const step = (): void => {
+    const next = task.next();
+    if (next.done !== true) next.value(step);
+  };
+  step();
+  return () => void task.return();
+}

@@ -1,0 +1,66 @@
+// Keeps requests away from durable namespaces while their shard is closed, or its primary's
+// journal is not ready (PROTOCOL §21). Other namespaces are served as usual.
+
+import type { ControlState } from "../../control/state/control-state.js";
+import { durableIdsIn } from "../../control/state/durable-namespaces.js";
+import { CacheError } from "../../model/cache-error.js";
+import type { DataRecord } from "../../model/data-record.js";
+import type { DataRequest } from "../../model/data-request.js";
+import type { Shard } from "../../model/shard-map.js";
+import type { ShardStore } from "../../model/shard-store.js";
+import type { ShardJournal } from "../journal/shard-journal.js";
+
+export type DurableGateParts = {
+  readonly store: ShardStore;
+  readonly journal: ShardJournal;
+  readonly state: () => ControlState;
+};
+
+export class DurableGate {
+  readonly #parts: DurableGateParts;
+
+  constructor({ store, journal, state }: DurableGateParts) {
+    this.#parts = { store, journal, state };
+  }
+
+  /** Whether no request has an {@link obstacle}. */
+  isOpen(shard: Shard | undefined): boolean {
+    return shard?.recovery === undefined && this.#parts.journal.isReady;
+  }
+
+  isClosed(namespace: string, { recovery, slots }: Shard): boolean {
+    if (recovery === undefined) return false;
+    const state = this.#parts.state();
+    const id = state.namespaces.get(namespace)?.id;
+    return id !== undefined && durableIdsIn(state, slots).includes(id);
+  }
+
+  /** Why the primary cannot run a request; `wait` = it soon will. */
+  obstacle({ kind, namespace }: DataRequest, shard?: Shard): CacheError | "wait" | undefined {
+    if (shard === undefined || this.isOpen(shard)) return undefined;
+    const { store, journal } = this.#parts;
+    // The restore empties the shard again, and nothing else would have a write-behind write.
+    // ⚑ closed-namespace-refuses
+    if (this.isClosed(namespace, shard) || (shard.recovery && kind === "behind")) {
+      return refusal(namespace, `shard ${shard.id} is recovering its durable data`);
+    }
+    const id = store.resolve(namespace)?.id;
+    // ⚑ unready-journal-refuses
+    if (journal.isReady || id === undefined || !store.durable.includes(id)) return undefined;
+    if (!journal.hasFailed) return "wait";
+    return refusal(namespace, `the primary of shard ${shard.id} cannot write its journal`);
+  }
+
+  /** The record that a primary must log so that replicas journal the right namespaces. */
+  missingRecord(state: ControlState, { recovery, slots }: Shard): DataRecord | undefined {
+    // ⚑ closed-shard-journals-nothing
+    const namespaces = recovery === undefined ? durableIdsIn(state, slots) : [];
+    const isSame = namespaces.join() === this.#parts.store.durable.join();
+    return isSame ? undefined : { kind: "durable", namespaces };
+  }
+}
+
+function refusal(namespace: string, why: string): CacheError {
+  const message = `namespace ${namespace} is unavailable: ${why}; see cachectl status`;
+  return new CacheError("NOT_ENOUGH_REPLICAS", message);
+}

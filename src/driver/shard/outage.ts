@@ -1,0 +1,62 @@
+// Decides which items become stale after an outage of the whole cluster, during which the database
+// may have changed without an invalidation reaching the cache (PROTOCOL §12).
+
+import type { Command } from "../../control/commands/command.js";
+import type { ControlState, NamespaceRecord } from "../../control/state/control-state.js";
+import type { DataRecord } from "../../model/data-record.js";
+import type { NamespaceId } from "../../model/ids.js";
+import type { NamespaceConfig } from "../../model/namespace-config.js";
+import type { Shard } from "../../model/shard-map.js";
+import type { ShardStore } from "../../model/shard-store.js";
+
+export type Outage = {
+  /** For how long nobody served the shard. */
+  readonly outageMs: number;
+  /** Whether the shard continues from a read replica, which may lack acknowledged writes. */
+  readonly beganStale: boolean;
+};
+
+type Distrust = Extract<DataRecord, { kind: "distrust" | "distrust-loaded" }>;
+
+/** The cluster version that introduced loss records for stale items. */
+const reportsSince = 4;
+
+/** The first records of the primary that ends the outage. */
+export function outageRecords({ namespaces }: ControlState, outage: Outage): Distrust[] {
+  const stale: Record<Scope, NamespaceId[]> = { none: [], loaded: [], all: [] };
+  for (const { id, config } of namespaces.values()) stale[scopeOf(config, outage)].push(id);
+  const records: Distrust[] = [{ kind: "distrust", namespaces: stale.all }];
+  if (stale.loaded.length > 0) records.push({ kind: "distrust-loaded", namespaces: stale.loaded });
+  return records;
+}
+
+/** The loss record for unevictable items that those records made stale; undefined = none did. */
+export function staleReport(
+  { namespaces, clusterVersion }: ControlState,
+  outage: Outage,
+  { store, shard }: { readonly store: ShardStore; readonly shard: Shard },
+): Command | undefined {
+  // The promotion of a read replica has its own loss record.
+  if (clusterVersion < reportsSince || outage.beganStale) return undefined;
+  const populated = new Set(store.populated());
+  const isAffected = ({ id, config }: NamespaceRecord): boolean =>
+    config.eviction === "none" && scopeOf(config, outage) !== "none" && populated.has(id);
+  const affected = [...namespaces.values()].filter(isAffected);
+  if (affected.length === 0) return undefined;
+  const counts = store.countStale(new Set(affected.map(({ id }) => id)));
+  const names = affected.filter(({ id }) => counts.has(id)).map(({ name }) => name);
+  if (names.length === 0) return undefined;
+  const items = [...counts.values()].reduce((sum, count) => sum + count, 0);
+  return { kind: "report-stale", shard: shard.id, epoch: shard.epoch, namespaces: names, items };
+}
+
+/** `loaded` = the items that have tags or were stored by a load. */
+type Scope = "none" | "loaded" | "all";
+
+function scopeOf(config: NamespaceConfig, { outageMs, beganStale }: Outage): Scope {
+  // The promotion's loss record tells that durable items may be older.
+  if (beganStale) return config.durable && config.onLoss === "restore" ? "none" : "all";
+  if (config.trustedOutageMs === 0 || outageMs <= config.trustedOutageMs) return "none";
+  const hasWorker = config.origin !== "none" || config.writePolicy !== "cache";
+  return config.trustedOutageAuto && config.eviction === "none" && !hasWorker ? "loaded" : "all";
+}

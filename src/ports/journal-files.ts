@@ -1,0 +1,33 @@
+// The port for the files of the journal (PROTOCOL §21). It uses callbacks, so that the simulator
+// needs no promises.
+
+import type { StoreError } from "./log-store.js";
+
+/** Append-only files, named by increasing numbers. */
+export type JournalFiles = {
+  /** Changes whenever the operating system may have lost writes that were not synced. */
+  readonly bootId: string;
+  /** A 32-bit checksum, the same in every process. */
+  checksum(bytes: Uint8Array): number;
+  /** All files, in ascending order. */
+  list(): readonly number[];
+  /** Creates and opens a file with a number above all others. @throws {Error} if the disk fails */
+  create(): number;
+  /**
+   * Returns once the bytes would survive the end of this process, and keeps none of them.
+   * @throws {Error} if the disk fails or is nearly full; a part may have been written
+   */
+  append(file: number, bytes: Uint8Array): void;
+  /** Makes the file and everything appended before the call survive a power cut. */
+  sync(file: number, done: (error: StoreError | undefined) => void): void;
+  /** Ends the appends to a file. It can still be synced. */
+  close(file: number): void;
+  /** Reads into memory of the caller's own. Fewer bytes than asked for mean that the file ends. */
+  read(
+    file: number,
+    range: { readonly at: number; readonly length: number },
+    done: (result: Uint8Array | StoreError) => void,
+  ): void;
+  /** Deletes a closed file, after those of earlier calls. On failure, a later process does. */
+  remove(file: number): void;
+};
