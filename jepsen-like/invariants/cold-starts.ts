@@ -28,7 +28,7 @@ export class ColdStartWatch {
     for (const shard of state.shards) {
       const last = before.shards[shard.id];
       const isNew = last !== undefined && last.epoch > 0 && last.epoch !== shard.epoch;
-      if (isNew && shard.coldEpoch === shard.epoch) {
+      if (isNew && shard.coldEpoch === shard.epoch && shard.restored?.epoch !== shard.epoch) {
         countCheck("I31");
         this.#checkPatience(last, before);
         // A script may lose single messages of a link that is open.

@@ -43,5 +43,5 @@ export function checkCopiesEqual(nodes: Iterable<SimNode>, shardCount: number): 
 /** Complete, and not in the middle of a rewind. */
 function isSettled({ replica }: ShardDriver): boolean {
   const { complete, staged } = replica.position();
-  return complete && !staged && replica.last() > 0;
+  return complete && !staged && !replica.isPartial && replica.last() > 0;
 }

@@ -57,6 +57,7 @@ function missingShard(cluster: SimCluster): string | undefined {
   const copies = Math.min(copiesAt(sites), cluster.knobs.nodes);
   for (const shard of shards) {
     if (shard.primary === undefined) return `shard ${shard.id} has no primary`;
+    if (shard.recovery !== undefined) return `shard ${shard.id} is closed`;
     if (shard.inSync.length !== copies) {
       return `shard ${shard.id} has ${shard.inSync.length} of ${copies} copies in sync`;
     }
@@ -77,6 +78,7 @@ function missingShard(cluster: SimCluster): string | undefined {
     const primary = running?.driver.shard(shard.id);
     const serves = running?.process.observe(() => primary?.mayServe()) ?? false;
     if (primary === undefined || !serves) return `shard ${shard.id} is not served`;
+    if (!primary.journal.isReady) return `the journal of shard ${shard.id} is not ready`;
     for (const backup of [...shard.backups, ...followersOf(shard)]) {
       const copy = cluster.nodes.get(backup.node)?.running?.driver.shard(shard.id);
       const last = copy?.replica.last();

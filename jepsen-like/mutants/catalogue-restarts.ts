@@ -14,6 +14,22 @@ import type { Mutant } from "./mutant.js";
 /** Mutants of restarts. */
 export const restartMutants: readonly Mutant[] = [
   {
+    name: "partial-backup-continues",
+    rule: "§12 a backup that lacks evictable items is resynchronized",
+    at: "partial-backup-resynchronizes",
+    change: dropped,
+    scenarios: ["restart-partial-checkpoints"],
+    seedsMax: 3,
+  },
+  {
+    name: "partial-primary-continued",
+    rule: "§12 no replica continues under a primary that lacks evictable items",
+    at: "partial-primary-supersedes",
+    change: replaced("copy.supersedeOthers()", "copy.isPartial = false"),
+    scenarios: ["restart-partial-checkpoints"],
+    seedsMax: 3,
+  },
+  {
     name: "any-old-copy-counts",
     rule: "§12 copies count only for the process that the shard still names",
     at: "last-process-sealed",

@@ -3,6 +3,7 @@
 import { controlPlaneMutants } from "./catalogue-control-plane.js";
 import { coordinationMutants } from "./catalogue-coordination.js";
 import { copyReadMutants } from "./catalogue-copy-reads.js";
+import { durableMutants } from "./catalogue-durable.js";
 import { failoverMutants } from "./catalogue-failover.js";
 import { hotKeyMutants } from "./catalogue-hot-keys.js";
 import { leaseMutants } from "./catalogue-lease.js";
@@ -52,6 +53,7 @@ export const catalogue: readonly Mutant[] = [
   ...controlPlaneMutants,
   ...upgradeMutants,
   ...restartMutants,
+  ...durableMutants,
   ...stepMutants,
   ...redisMutants,
   ...coordinationMutants,

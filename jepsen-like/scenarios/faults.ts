@@ -4,6 +4,13 @@
 import { crashInWrite, fillDisk, flipBit, hangDisk, slowDisk } from "./faults/disk-faults.js";
 import { anyNode, type Fault, shuffled, somePrimary } from "./faults/fault.js";
 import { handOver, pauseInPhase, soonAfterHandOver } from "./faults/hand-over-faults.js";
+import {
+  breakJournal,
+  changeJournalMode,
+  cutPower,
+  hangJournal,
+  rotJournal,
+} from "./faults/journal-faults.js";
 import { flipPolicies, hotKey, memoryPressure } from "./faults/load-faults.js";
 import {
   bridge,
@@ -140,6 +147,13 @@ export const faults = {
   "hot-key": (context) => hotKey(context),
   "memory-pressure": (context) => memoryPressure(context),
   "flip-policies": (context) => flipPolicies(context),
+  "power-off": (context) => cutPower(context, [anyNode(context)]),
+  "power-off-all": (context) => cutPower(context, [...context.cluster.nodes.values()]),
+  "full-journal": (context) => breakJournal(somePrimary(context), "full"),
+  "failing-journal": (context) => breakJournal(anyNode(context), "failing"),
+  "hang-journal": (context) => hangJournal(context, anyNode(context)),
+  "rot-journal": (context) => rotJournal(context, anyNode(context)),
+  "change-journal-mode": (context) => changeJournalMode(context),
   "cut-region": (context) => cutRegion(context),
   "cut-region-one-way": (context) => cutRegionOneWay(context),
   "slow-region": (context) => slowRegion(context),
@@ -157,5 +171,10 @@ const allNames = Object.keys(faults) as FaultName[];
 /** Faults that need a cluster of several regions. */
 export const regionFaultNames = allNames.filter((name) => name.includes("region"));
 
+/** Faults that need a durable namespace. */
+export const journalFaultNames = allNames.filter((name) => /power-off|journal/.test(name));
+
 /** The faults of every cluster. */
-export const faultNames = allNames.filter((name) => !regionFaultNames.includes(name));
+export const faultNames = allNames.filter(
+  (name) => !regionFaultNames.includes(name) && !journalFaultNames.includes(name),
+);

@@ -6,7 +6,8 @@ import { settingsForLease } from "../../src/model/settings.js";
 import { defaultRaftConfig, type RaftConfig } from "../../src/raft/config.js";
 import type { ClusterKnobs } from "../world/sim/sim-cluster.js";
 import { firstRelease } from "../world/sim/sim-network.js";
-import { type FaultName, faultNames } from "./faults.js";
+import type { DurablePlan } from "./durable-workload.js";
+import { type FaultName, faultNames, journalFaultNames } from "./faults.js";
 import { fullNodeBytes } from "./memory-workload.js";
 import { type WorkloadKnobs, workloadNamespaces } from "./workload.js";
 
@@ -40,6 +41,8 @@ export type Plan = {
   readonly redisClients?: number;
   /** How long the cluster waits for stopped nodes; the setting's default when absent. */
   readonly returnWaitMs?: number;
+  /** Clients of a durable namespace, in clusters that begin with this release; none when absent. */
+  readonly durable?: DurablePlan;
 };
 
 /** Values that replace the seed's choice. */
@@ -97,8 +100,29 @@ export function planOf(seed: number, overrides: PlanOverrides = {}): Plan {
   if (random.chance(0.2)) return { ...plan, knobs: { ...plan.knobs, release: firstRelease } };
   if (overrides.only === undefined && new Random(seed ^ 0xf010).chance(0.2))
     plan = withFullNodes(plan);
+  const isDurable = overrides.only === undefined && new Random(seed ^ 0xd07a).chance(0.4);
+  const full = isDurable ? withDurable(plan) : plan;
   // In most runs, no wait for a stopped node would ever end.
-  return random.chance(0.5) ? { ...plan, returnWaitMs: random.pick([0, 2000, 6000]) } : plan;
+  return random.chance(0.5) ? { ...full, returnWaitMs: random.pick([0, 2000, 6000]) } : full;
+}
+
+/** Adds a durable namespace, and faults of its journal beside the others. */
+export function withDurable(plan: Plan): Plan {
+  const random = new Random(plan.seed ^ 0x10a2);
+  const durable: DurablePlan = {
+    clients: random.between(2, 4),
+    journal: random.pick(["written", "written", "synced", "synced", "off"]),
+    recoveryTimeoutMs: random.pick([0, 0, 2000]),
+    oneSlot: random.chance(0.3),
+    onLoss: random.chance(0.2) ? "empty" : "restore",
+  };
+  const { faultsMs, knobs } = plan;
+  const { release, ...current } = knobs;
+  const names: FaultName[] = ["kill-all", ...journalFaultNames.filter(() => random.chance(0.5))];
+  const drawn = drawFaults(random, { faultsMs, leaseMs: knobs.settings.leaseMs, names });
+  const added = drawn.filter(() => random.chance(0.3));
+  const faults = [...plan.faults, ...added].sort((a, b) => a.at - b.at);
+  return { ...plan, knobs: current, durable, faults };
 }
 
 /** The plan with small nodes, which the memory workload keeps full. */

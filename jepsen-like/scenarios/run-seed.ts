@@ -19,6 +19,7 @@ import type { Intent } from "../world/sim/sim-client.js";
 import { SimCluster } from "../world/sim/sim-cluster.js";
 import { availabilityOf, type FaultSpan, type SeedAvailability } from "./availability.js";
 import { type Coverage, coverageOf } from "./coverage.js";
+import { DurableLoad, durableNamespace, isHazardous } from "./durable-workload.js";
 import { faults } from "./faults.js";
 import { Load } from "./load.js";
 import { MemoryLoad, memoryNamespaces } from "./memory-workload.js";
@@ -89,6 +90,7 @@ class Run {
   readonly #workload: MixedWorkload;
   readonly #load: Load;
   readonly #redis: RedisLoad | undefined;
+  readonly #durable: DurableLoad;
   readonly #memory: MemoryLoad | undefined;
   readonly #counts: Record<string, number> = {};
   readonly #spans: FaultSpan[] = [];
@@ -118,6 +120,7 @@ class Run {
     this.#load = new Load({ cluster: this.#cluster, workload: this.#workload, ...asking });
     const isFull = knobs.nodeBytes !== undefined;
     this.#memory = isFull ? new MemoryLoad(this.#cluster, new Random(seed ^ 0xf011)) : undefined;
+    this.#durable = new DurableLoad(this.#cluster, new Random(seed ^ 0xd07b));
     const hasRedis = (plan.redisClients ?? 0) > 0 && knobs.release === undefined;
     this.#redis = hasRedis ? new RedisLoad(this.#cluster, new Random(seed ^ 0x7ed16)) : undefined;
   }
@@ -132,6 +135,7 @@ class Run {
     const { returnWaitMs } = this.#plan;
     if (returnWaitMs !== undefined) this.#changeSettings({ returnWaitMs }, 3);
     if (this.#redis !== undefined) this.#awaitVersion(redisVersionNeeded);
+    this.#startDurable();
     this.#load.start();
     this.#memory?.start();
     this.#redis?.start(this.#plan.redisClients ?? 0, this.#plan.thinkMsMax + 300);
@@ -144,14 +148,18 @@ class Run {
     this.#load.stop();
     this.#memory?.stop();
     this.#redis?.stop();
-    this.#until("clients", 10_000, () => this.#load.busy() ?? this.#redis?.busy());
+    this.#durable.stop();
+    this.#until("clients", 10_000, () => {
+      return this.#load.busy() ?? this.#redis?.busy() ?? this.#durable.busy();
+    });
     const limitMs = this.#plan.knobs.regions === undefined ? healMsMax : regionsHealMsMax;
     this.#until("heal", limitMs, () => missingForLiveness(cluster));
     this.#memory?.check();
     this.#freshWrites();
     this.#finalReads();
     this.#redis?.readAll();
-    this.#until("Redis reads", 10_000, () => this.#redis?.busy());
+    this.#durable.askAll();
+    this.#until("Redis reads", 10_000, () => this.#redis?.busy() ?? this.#durable.busy());
     this.#until("quiet", limitMs, () => missingForLiveness(cluster) ?? this.#load.behind());
     cluster.checkAtEnd();
     checkAdminHistory(cluster.adminHistory, {
@@ -160,6 +168,8 @@ class Run {
     });
     checkLoads(cluster.loadHistory);
     this.#redis?.check();
+    const { durable } = this.#plan;
+    if (durable !== undefined) this.#durable.check(isHazardous(durable, Object.keys(this.#counts)));
     checkHistory(cluster.history, workloadNamespaces, {
       coldStarts: (_namespace, key) => cluster.coldStartsOf(slotOf(utf8(key))),
       clockSlackMs: this.#stoodStillMs,
@@ -204,6 +214,10 @@ class Run {
     const namespaces = workloadNamespaces.map((one) => ({ name: one.name, config: configOf(one) }));
     if ((this.#plan.loaders ?? 0) > 0) namespaces.push(this.#loadedNamespace());
     if (this.#redis !== undefined) namespaces.push(redisNamespace);
+    if (this.#plan.durable !== undefined) {
+      this.#awaitVersion(4);
+      namespaces.push(durableNamespace(this.#plan.durable));
+    }
     if (this.#memory !== undefined) namespaces.push(...memoryNamespaces);
     for (const { name, config } of namespaces) {
       let created = false;
@@ -218,6 +232,14 @@ class Run {
       });
       this.#until(`namespace ${name}`, 5000, () => (created ? undefined : "not created"));
     }
+  }
+
+  #startDurable(): void {
+    const { durable, thinkMsMax } = this.#plan;
+    if (durable === undefined) return;
+    const { journal, recoveryTimeoutMs, clients } = durable;
+    this.#changeSettings({ journal, recoveryTimeoutMs }, 4);
+    this.#durable.start(clients, thinkMsMax + 100);
   }
 
   /** The operator says where home is, and the cluster goes there. */

@@ -17,6 +17,8 @@ export type Scenario = {
   readonly loaders?: number;
   /** The same for clients of the Redis workload. */
   readonly redisClients?: number;
+  /** Whether every simulated cluster has a durable namespace, and faults of its journal. */
+  readonly isDurable?: boolean;
   /**
    * Nodes and shards of a live cluster; default three and twelve. The seed decides simulated ones.
    */
@@ -70,6 +72,13 @@ export const scenarios: readonly Scenario[] = [
     summary:
       "all workloads on simulated nodes that skewed caches keep full, beside unevictable data",
     isFull: true,
+  },
+  {
+    name: "durable",
+    summary: "a simulated durable namespace under crashes, disk faults, splits and merges",
+    namespaces: ["strict"],
+    faults: /^kill|stop-and-re|pause-primary|isolate-primary|cut-from-backups|-shards?$|hand-over$/,
+    isDurable: true,
   },
   { name: "expiry", summary: "items die by their TTL and not before", namespaces: ["mortal"] },
   {

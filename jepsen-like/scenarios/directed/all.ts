@@ -7,11 +7,13 @@ import { coordinationScenarios } from "./coordination.js";
 import { copyReadScenarios } from "./copy-reads.js";
 import type { Directed } from "./directed.js";
 import { namesakeScenarios } from "./duplicate-node-id.js";
+import { durableRecoveryScenarios } from "./durable-recoveries.js";
 import { failoverScenarios } from "./failover-takeover.js";
 import { fanOutScenarios } from "./fan-outs.js";
 import { handOverScenarios } from "./hand-over-release.js";
 import { homeMoveScenarios } from "./home-moves.js";
 import { hotKeyScenarios } from "./hot-keys.js";
+import { journalScenarios } from "./journals.js";
 import { leaseChangeScenarios } from "./lease-changes.js";
 import { leaseScenarios } from "./lease-scenarios.js";
 import { limitScenarios } from "./limits.js";
@@ -26,7 +28,9 @@ import { nearScenarios } from "./near-caches.js";
 import { newcomerScenarios } from "./newcomers.js";
 import { originBudgetScenarios } from "./origin-budgets.js";
 import { originScenarios } from "./origins.js";
+import { partialCheckpointScenarios } from "./partial-checkpoints.js";
 import { levelingScenarios } from "./primary-balance.js";
+import { queueFailureScenarios } from "./queue-failures.js";
 import { raftScenarios } from "./raft-scenarios.js";
 import { recoveryScenarios } from "./recoveries.js";
 import { redisScenarios } from "./redis.js";
@@ -82,6 +86,10 @@ export const directedScenarios: readonly Directed[] = [
   ...upgradeScenarios,
   ...recoveryScenarios,
   ...restartScenarios,
+  ...journalScenarios,
+  ...durableRecoveryScenarios,
+  ...queueFailureScenarios,
+  ...partialCheckpointScenarios,
   ...awaitedReturnScenarios,
   ...regionScenarios,
   ...homeMoveScenarios,

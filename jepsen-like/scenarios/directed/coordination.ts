@@ -124,6 +124,30 @@ const kept: Directed = {
   },
 };
 
+const coldStart: Directed = {
+  name: "locks-after-cold-starts",
+  rule: "§17 a shard that lost its locks grants none until they have expired",
+  script(stage) {
+    prepare(stage, forLocks);
+    const { shard, primary } = castOf(stage);
+    const key = stage.keyIn(shard, "lock");
+    settle(stage);
+    const askedAt = stage.now;
+    const fence = lock(stage, primary, key, "first");
+    stage.assume(fence > 0, "the lock is free");
+    for (const node of stage.others()) stage.kill(node);
+    stage.cluster.bootAll();
+    stage.eventually("a whole cluster", () => stage.isWhole());
+    let next = 0;
+    while (next === 0 && stage.now < askedAt + ttlMs + 15_000) {
+      stage.runFor(5000);
+      next = lock(stage, stage.primary(shard), key, "second");
+    }
+    stage.demand(stage.now >= askedAt + ttlMs, "I32", `${fence} and ${next} both hold the lock`);
+    stage.demand(next > fence, "I22", `after the wait, the token is ${next}; it was ${fence}`);
+  },
+};
+
 const max = 5;
 
 /** How many of 3 times `max` events pass. */
@@ -159,4 +183,4 @@ const limited: Directed = {
   },
 };
 
-export const coordinationScenarios: readonly Directed[] = [fences, kept, limited];
+export const coordinationScenarios: readonly Directed[] = [fences, kept, coldStart, limited];

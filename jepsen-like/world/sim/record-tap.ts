@@ -7,6 +7,7 @@ import type { NodeDriver } from "../../../src/driver/node.js";
 import type { DataRecord } from "../../../src/model/data-record.js";
 import { encodeDataRecord } from "../../../src/model/data-record-codec.js";
 import type { ShardId } from "../../../src/model/ids.js";
+import { limits } from "../../../src/model/limits.js";
 import type { CacheEngine, ShardStore } from "../../../src/model/shard-store.js";
 import { checkEviction } from "../../invariants/eviction.js";
 
@@ -39,6 +40,7 @@ export function tapEngine(
   const fork = engine.fork.bind(engine);
   const merge = engine.merge.bind(engine);
   engine.merge = (shard, parts, at) => tapStore(merge(shard, parts, at), of, listener);
+  // The scratch stores of a journal replay belong to no shard.
   engine.open = (shard) => tapStore(open(shard), of, listener);
   engine.fork = (shard, kept, parts) => {
     for (const part of parts) listener.forked(of, shard, part.shard);
@@ -53,6 +55,7 @@ export function tapEngine(
 
 function tapStore(store: ShardStore, of: TappedDriver, listener: TapListener): ShardStore {
   const { shard } = store;
+  if (shard >= limits.shardsMax) return store;
   const apply = store.apply.bind(store);
   const evaluate = store.evaluate.bind(store);
   store.evaluate = (request, at) => {

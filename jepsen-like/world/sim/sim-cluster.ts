@@ -478,7 +478,7 @@ export class SimCluster {
     const { last: inherited, epoch: parent } = copy.replica.position();
     const cold = driver.state.history.findLast(
       ({ kind, shards, index }) =>
-        kind === "cold-start" && index <= epoch && shards.includes(shard),
+        (kind === "cold-start" || kind === "restore") && index <= epoch && shards.includes(shard),
     );
     const stale = driver.state.history.findLast(
       ({ kind, shards, index }) => kind === "promotion" && index <= epoch && shards.includes(shard),
@@ -510,6 +510,8 @@ export class SimCluster {
     if (driver.stopped) return;
     // The copy was one of the shard that had this id before.
     if (isReplaced(this.#appliedBefore.get(driver) ?? 0, record)) return;
+    // The interim copy makes way for the recovered one.
+    if ((record.restored?.epoch ?? 0) > (this.#appliedBefore.get(driver) ?? 0)) return;
     const processes = this.nodes.get(driver.self)?.processes() ?? [];
     if (processes.find((one) => one.driver === driver)?.process.doomed === true) return;
     const named = hasMember(holdersOf(record), member);
@@ -540,7 +542,7 @@ export class SimCluster {
       this.trace.event(this.now, `control ${row.index} ${row.kind} ${who}${shards}`);
       if (row.kind === "promotion") this.#promotions.add(row.index);
       // Clients that accept no stale values find nothing there, either.
-      if (row.kind !== "cold-start" && row.kind !== "promotion") continue;
+      if (!["cold-start", "promotion", "restore"].includes(row.kind)) continue;
       for (const shard of row.shards) this.#startedEmpty(shard, row.index);
     }
   }

@@ -1,13 +1,16 @@
 // A simulated disk and the log store on it. Synced data survives every process; unsynced data is
 // lost or survives, as the seed decides. It may be slow, hang, be full, tear a write, and rot.
 
-import type { Random } from "../../../src/base/random.js";
+import { utf8 } from "../../../src/base/bytes.js";
+import { hash32 } from "../../../src/base/hash.js";
+import { Random } from "../../../src/base/random.js";
 import type { StoreId } from "../../../src/model/ids.js";
 import type { Checkpoints } from "../../../src/ports/checkpoints.js";
 import type { LogStore, StoreBatch, StoredLog, StoreError } from "../../../src/ports/log-store.js";
 import { decodeSnapshot } from "../../../src/raft/record-codec.js";
 import { type Facts, noFacts } from "./facts.js";
 import type { Scheduler } from "./scheduler.js";
+import { SimJournal } from "./sim-journal.js";
 import type { SimProcess } from "./sim-process.js";
 
 /** How a disk behaves; milliseconds. */
@@ -48,6 +51,8 @@ const diskFull: StoreError = { message: "no space left on device" };
 /** The contents of one data directory, and the writes under way to it. */
 export class SimDisk {
   readonly storeId: StoreId;
+  /** Backups and copies of the directory leave it out. */
+  readonly journal: SimJournal;
   /** Milliseconds that a part of a checkpoint takes, at most. */
   partMsMax = 3;
   readonly #scheduler: Scheduler;
@@ -85,6 +90,7 @@ export class SimDisk {
     this.#scheduler = options.scheduler;
     this.#random = options.random;
     this.#config = options.config;
+    this.journal = new SimJournal(options.scheduler, new Random(hash32(utf8(options.storeId))));
   }
 
   /** Batches that became durable. */
@@ -153,6 +159,7 @@ export class SimDisk {
   /** While it is full no write succeeds. */
   fill(full: boolean): void {
     this.#full = full;
+    this.journal.fault = full ? "full" : undefined;
   }
 
   /**
@@ -243,10 +250,12 @@ export class SimDisk {
   }
 
   /** Damages what is kept of the copies; false when there is nothing. */
-  damageCheckpoint(): boolean {
+  damageCheckpoint(where?: "last items"): boolean {
     const { parts } = this.#checkpoint;
     if (parts.length < 2) return false;
-    this.#checkpoint = { parts, damagedAt: this.#random.between(0, parts.length - 2) };
+    // The last items are followed by their replica's end and by the summary.
+    const damagedAt = where ? parts.length - 3 : this.#random.between(0, parts.length - 2);
+    this.#checkpoint = { parts, damagedAt };
     return true;
   }
 

@@ -29,6 +29,7 @@ import type { Scheduler } from "./scheduler.js";
 import { epochWallMs, SimClock } from "./sim-clock.js";
 import { type CrashFate, type DiskConfig, SimDisk } from "./sim-disk.js";
 import { SimIdentity } from "./sim-identity.js";
+import type { PowerCut } from "./sim-journal.js";
 import { SimLogger } from "./sim-logger.js";
 import type { SimMetrics } from "./sim-metrics.js";
 import { type SimNetwork, thisRelease } from "./sim-network.js";
@@ -272,6 +273,13 @@ export class SimNode {
     running.process.kill();
     (this.#spare ?? this.disk).crash(fate);
     for (const hear of this.#onEnd) hear();
+  }
+
+  /** The machine loses power, and with it what the journal has not synced. */
+  cutPower(cut: PowerCut): void {
+    this.kill(cut === "lost" ? "lost" : "usual");
+    (this.#spare ?? this.disk).journal.cutPower(cut);
+    this.logger.note("lost power");
   }
 
   /** Asks the process to hand over and end (SIGTERM); it may take a while. */
@@ -575,12 +583,15 @@ export class SimNode {
       seed,
       engine: tap(createCacheEngine({ limits: engineLimits, memory, steps }), of),
       stored: disk.read(),
+      // Segments are replaced often, and faults meet unfinished bases.
+      journalPace: { slackBytes: 16 * 1024, chunkBytes: 512, chunkPauseMs: 15 },
       ports: {
         clock,
         timers,
         stepRunner: simStepRunner(background, timers, durationMs),
         transport: network.connect(id, process, { address, facts, end }),
         logStore: disk.open(process),
+        journalFiles: disk.journal.open((work) => process.run("disk", work)),
         checkpoints: this.keptTime.watch(disk.checkpoints(process), clock, of),
         logger: this.logger,
         metrics,

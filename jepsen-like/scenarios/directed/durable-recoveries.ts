@@ -1,0 +1,190 @@
+// Scripts about the recovery of durable namespaces (PROTOCOL §21): when a shard closes, whose offer
+// it takes, and what is recorded.
+
+import type { JournalMode } from "../../../src/model/settings.js";
+import type { SimNode } from "../../world/sim/sim-node.js";
+import type { Directed } from "./directed.js";
+import {
+  awaitWhole,
+  beginPut,
+  crashAll,
+  createDurable,
+  demandOutcome,
+  indexOf,
+  isStored,
+  jobs,
+  knobsWith,
+  prepare,
+  read,
+  reopened,
+  Written,
+} from "./durable-parts.js";
+import { answerText, call, castOfShard, getRequest, isInSync, recordsOf, settle } from "./parts.js";
+import type { Stage } from "./stage.js";
+
+function isClosed(stage: Stage): boolean {
+  return stage.shard(0).recovery !== undefined;
+}
+
+function awaitInterim(stage: Stage): SimNode {
+  stage.eventually("a closed shard", () => isClosed(stage) && stage.serves(stage.primary(0), 0));
+  return stage.primary(0);
+}
+
+function endWait(stage: Stage): void {
+  stage.admin(stage.leader(), "the end of the wait", (admin, options, done) => {
+    admin.change({ kind: "recover-namespace", name: jobs, locks: false }, options, done);
+  });
+}
+
+const killed: Directed = {
+  name: "durable-all-killed",
+  rule: "§21 after all processes are killed, one member's journal restores every write",
+  knobs: knobsWith(3),
+  script(stage) {
+    const written = prepare(stage);
+    const index = indexOf(stage);
+    for (const node of stage.others()) stage.kill(node);
+    for (const node of stage.others(stage.node(3))) node.boot();
+    demandOutcome(stage, reopened(stage, index), "exact");
+    written.check();
+  },
+};
+
+const awaited: Directed = {
+  name: "durable-closed-until-its-member-returns",
+  rule: "§21 without an offer, a shard serves caches but keeps its durable namespaces closed",
+  knobs: { ...knobsWith(1), nodes: 5, voters: 5 },
+  script(stage) {
+    const written = prepare(stage, { recoveryTimeoutMs: 1000 });
+    const [member, index] = [stage.primary(0), indexOf(stage)];
+    stage.kill(member);
+    const interim = awaitInterim(stage);
+    stage.set("cache");
+    stage.runFor(3000);
+    for (const mode of ["linearizable", "any"] as const) {
+      const answer = answerText(call(stage, interim, getRequest("key-0", mode, jobs)));
+      stage.demand(answer === "NOT_ENOUGH_REPLICAS", "I44", `a closed shard answers ${answer}`);
+    }
+    member.disk.journal.delayMsMax = 100;
+    member.boot();
+    stage.eventually("its offer", () => stage.shard(0).recovery?.offers.length === 5);
+    // The interim primary keeps its lease for a while, without learning of the restore.
+    if (interim !== stage.leader()) stage.cut([interim], stage.others(interim));
+    demandOutcome(stage, reopened(stage, index), "exact");
+    member.disk.journal.delayMsMax = 4;
+    stage.runFor(1500);
+    stage.mend([interim], stage.others(interim));
+    written.check();
+  },
+};
+
+const abandoned: Directed = {
+  name: "durable-given-up",
+  rule: "§21 an operator ends the wait, and a late journal changes no serving shard",
+  knobs: knobsWith(1),
+  script(stage) {
+    prepare(stage);
+    const [member, index] = [stage.primary(0), indexOf(stage)];
+    stage.kill(member);
+    awaitInterim(stage);
+    endWait(stage);
+    demandOutcome(stage, reopened(stage, index), "lost");
+    const written = new Written(stage).fill(1);
+    written.values.set("key-1", undefined);
+    member.boot();
+    awaitWhole(stage);
+    written.check();
+    demandOutcome(stage, crashAll(stage), "exact");
+    written.check();
+  },
+};
+
+/** Both backups fall behind, one after the other, and then the primary dies. */
+function lagging(journal: JournalMode): Directed {
+  return {
+    name: `durable-lagging-${journal}`,
+    rule: "§21 without an exact offer, the newest one is restored and a loss is recorded",
+    knobs: knobsWith(3),
+    script(stage) {
+      const written = prepare(stage, { journal, recoveryTimeoutMs: 6000 });
+      createDurable(stage, "sessions", { on_loss: "empty" });
+      new Written(stage, "sessions").put("session");
+      const { primary, backups } = castOfShard(stage, 0);
+      for (const to of backups) {
+        written.put(`before ${to.id}`);
+        stage.drop({ from: primary, to, replication: recordsOf(0) });
+        new Written(stage).put(`without ${to.id}`);
+        stage.eventually("its removal", () => !isInSync(stage, 0, to));
+        // The better offer is the later one.
+        to.disk.journal.delayMsMax = to === backups[0] ? 4 : 150;
+      }
+      const index = indexOf(stage);
+      stage.kill(primary);
+      stage.eventually("a closed shard", () => isClosed(stage));
+      stage.runFor(4000);
+      const waits = journal !== "off";
+      stage.demand(isClosed(stage) === waits, "I45", `journal=${journal} waits: ${!waits}`);
+      demandOutcome(stage, reopened(stage, index), "lossy");
+      written.check();
+      const session = read(stage, "session", "sessions");
+      stage.demand(session === undefined, "I44", "on_loss=empty restored an item");
+      for (const node of backups) node.disk.journal.delayMsMax = 4;
+    },
+  };
+}
+
+const departed: Directed = {
+  name: "durable-departed-member",
+  rule: "§21 a primary acknowledges without a restarted member only after removing it",
+  knobs: knobsWith(2),
+  script(stage) {
+    prepare(stage);
+    settle(stage);
+    const { primary, backups } = castOfShard(stage, 0);
+    const { incarnation } = stage.running(backups[0]).driver.member ?? {};
+    const isMember = (): boolean =>
+      stage.shard(0).recoverySet?.some((one) => one.incarnation === incarnation) === true;
+    stage.kill(backups[0]);
+    backups[0].boot();
+    // Its removal takes longer than the write.
+    for (const node of stage.others()) node.disk.slow(20);
+    const { driver } = stage.running(primary);
+    stage.eventually("a smaller in-sync set", () => driver.state.shards[0]?.inSync.length === 1);
+    const asking = beginPut(stage, primary, "alone", "");
+    stage.eventually("an answer", () => asking.answer !== undefined);
+    stage.demand(!isStored(asking) || !isMember(), "I44", "a member lacks an acknowledged write");
+    for (const node of stage.others()) node.disk.slow(0);
+  },
+};
+
+const resharded: Directed = {
+  name: "durable-resharded-while-closed",
+  rule: "§21 a closed shard may be split, but not merged",
+  knobs: knobsWith(1),
+  script(stage) {
+    const written = prepare(stage);
+    const [member, index] = [stage.primary(0), indexOf(stage)];
+    stage.kill(member);
+    awaitInterim(stage);
+    stage.split(0);
+    stage.eventually("two shards", () => stage.cluster.shardCount === 2);
+    stage.merge(0, 1);
+    stage.runFor(4000);
+    stage.demand(stage.cluster.shardCount === 2, "I44", "closed shards were merged");
+    for (const { id } of stage.cluster.control.newest.underWay.values()) stage.cancel(id);
+    member.boot();
+    demandOutcome(stage, reopened(stage, index), "exact");
+    written.check();
+  },
+};
+
+export const durableRecoveryScenarios: readonly Directed[] = [
+  killed,
+  awaited,
+  abandoned,
+  lagging("written"),
+  lagging("off"),
+  departed,
+  resharded,
+];

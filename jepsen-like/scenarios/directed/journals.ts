@@ -1,0 +1,277 @@
+// Scripts about the journal (PROTOCOL §21): every member of a recovery set has every acknowledged
+// write on its disk, whatever happened to the replica or the disk before.
+
+import { utf8 } from "../../../src/base/bytes.js";
+import type { Directed } from "./directed.js";
+import {
+  awaitWhole,
+  beginPut,
+  crashAll,
+  createDurable,
+  demandOutcome,
+  insist,
+  isStored,
+  jobs,
+  knobsWith,
+  prepare,
+  read,
+  Written,
+} from "./durable-parts.js";
+import { castOfShard, comeBack, depose, isInSync, recordsOf, restart, settle } from "./parts.js";
+
+const synced: Directed = {
+  name: "journal-synced-on-every-member",
+  rule: "§21 with journal=synced, an acknowledged write survives a power cut on every member",
+  knobs: knobsWith(2),
+  script(stage) {
+    const written = prepare(stage, { journal: "synced" });
+    for (const role of ["primary", "backup"]) {
+      awaitWhole(stage);
+      const { primary, backups } = castOfShard(stage, 0);
+      const survivor = role === "primary" ? primary : backups[0];
+      survivor.disk.journal.hangsUntil = stage.now + 400;
+      const asking = beginPut(stage, primary, role, "late");
+      stage.runFor(30);
+      // After a gap, the backup reports its position.
+      const gap = stage.drop({ from: primary, replication: recordsOf(0) });
+      beginPut(stage, primary, "dropped", "");
+      stage.runFor(10);
+      gap.discard();
+      beginPut(stage, primary, "after the gap", "");
+      stage.runFor(150);
+      if (isStored(asking)) written.values.set(role, "late");
+      demandOutcome(stage, crashAll(stage, { power: "lost", survivor }), "exact");
+      written.check();
+    }
+  },
+};
+
+const refilled: Directed = {
+  name: "journal-of-a-refilled-replica",
+  rule: "§21 a replica joins the recovery set with a base, and starts over after a rewind",
+  knobs: knobsWith(3),
+  script(stage) {
+    const written = prepare(stage);
+    const [survivor] = castOfShard(stage, 0).backups;
+    stage.kill(survivor);
+    written.put("missed");
+    restart(stage, 0, survivor);
+    demandOutcome(stage, crashAll(stage, { survivor }), "exact");
+    written.check();
+
+    awaitWhole(stage);
+    settle(stage);
+    const cast = castOfShard(stage, 0);
+    const next = depose(stage, cast, () => beginPut(stage, cast.primary, "diverged", "lost"));
+    // Nobody repeats the request after its deadline.
+    stage.runFor(3000);
+    comeBack(stage, cast, next);
+    stage.eventually("its return", () => isInSync(stage, 0, cast.primary));
+    written.values.set("diverged", read(stage, "diverged"));
+    demandOutcome(stage, crashAll(stage, { survivor: cast.primary }), "exact");
+    written.check();
+  },
+};
+
+const restarted: Directed = {
+  name: "journal-during-a-new-base",
+  rule: "§21 the old segments count until a new base is complete",
+  knobs: knobsWith(1),
+  script(stage) {
+    const written = prepare(stage);
+    const node = stage.primary(0);
+    node.close();
+    stage.until("its end", () => node.running === undefined);
+    node.boot();
+    stage.until("a second segment", () => node.disk.journal.fileCount > 1);
+    stage.runFor(50);
+    demandOutcome(stage, crashAll(stage), "exact");
+    written.check();
+  },
+};
+
+const enabled: Directed = {
+  name: "journal-of-existing-items",
+  rule: "§21 a namespace that becomes durable acknowledges writes once its items are journaled",
+  knobs: knobsWith(2),
+  script(stage) {
+    createDurable(stage, jobs, { durable: "false" });
+    const written = new Written(stage).fill(24);
+    const size = stage.others().reduce((sum, { disk }) => sum + disk.journal.bytes, 0);
+    stage.demand(size === 0, "I44", "a namespace that is not durable wrote a journal");
+    stage.admin(stage.leader(), "durable=true", (admin, options, done) => {
+      admin.setNamespace(
+        { name: jobs, config: { durable: "true" }, expectVersion: 0 },
+        options,
+        done,
+      );
+    });
+    stage.runFor(30);
+    written.put("first");
+    demandOutcome(stage, crashAll(stage), "exact");
+    written.check();
+  },
+};
+
+const compacted: Directed = {
+  name: "journal-compaction",
+  rule: "§21 the journal stays bounded, and a crash during a compaction loses nothing",
+  knobs: knobsWith(1),
+  script(stage) {
+    const written = prepare(stage, { journal: "synced" });
+    const { journal } = stage.primary(0).disk;
+    for (let round = 0; round < 3; round++) {
+      stage.eventually("a single segment", () => journal.fileCount === 1);
+      for (let at = 0; journal.fileCount === 1; at++) {
+        stage.demand(journal.bytes < 64 * 1024, "I22", `the journal has ${journal.bytes} bytes`);
+        written.put(`key-${at % 24}`);
+      }
+      for (let at = 0; at < 4 * round; at++) written.put(`key-${at}`);
+      demandOutcome(stage, crashAll(stage, { power: "random" }), "exact");
+      written.check();
+      stage.assume(stage.primary(0).disk.journal === journal, "the only journal is the source");
+    }
+  },
+};
+
+const powerCut: Directed = {
+  name: "journal-written-after-a-power-cut",
+  rule: "§21 with journal=written, a power cut loses only the last second, and is recorded",
+  knobs: knobsWith(1),
+  script(stage) {
+    const written = prepare(stage);
+    const { journal } = stage.primary(0).disk;
+    const churn = new Written(stage);
+    for (let round = 0; round < 4; round++) {
+      stage.eventually("a single segment", () => journal.fileCount === 1);
+      // The end of the old segment is not synced, and a part of the new one may be on disk.
+      while (journal.fileCount === 1) churn.put("churn");
+      stage.runFor(30);
+      demandOutcome(stage, crashAll(stage, { power: "random" }), "lossy");
+      written.check();
+    }
+  },
+};
+
+const weakened: Directed = {
+  name: "journal-mode-change",
+  rule: "§21 after a change of mode, no earlier segment passes for the whole journal",
+  knobs: knobsWith(1),
+  script(stage) {
+    const written = prepare(stage, { journal: "synced" });
+    const node = stage.primary(0);
+    node.disk.journal.hangsUntil = stage.now + 2000;
+    stage.changeSettings({ journal: "written" });
+    stage.runFor(100);
+    const asking = beginPut(stage, node, "unsynced", "late");
+    stage.runFor(100);
+    const isAcknowledged = isStored(asking);
+    const outcome = crashAll(stage, { power: "lost" });
+    if (isAcknowledged && outcome === "exact") written.values.set("unsynced", "late");
+    written.check();
+  },
+};
+
+const resharded: Directed = {
+  name: "journal-across-splits-and-merges",
+  rule: "§21 a crash right after a split or merge loses nothing, and revives nothing",
+  knobs: knobsWith(2),
+  script(stage) {
+    const written = prepare(stage);
+    for (const shards of [2, 1]) {
+      awaitWhole(stage);
+      if (shards === 2) stage.split(0);
+      else stage.merge(0, 1);
+      stage.eventually("the new shards", () => stage.cluster.shardCount === shards);
+      written.put(stage.keyIn(shards - 1, "later"));
+      const key = `key-${shards}`;
+      insist(stage, { kind: "delete", namespace: jobs, key: utf8(key) });
+      written.values.set(key, undefined);
+      demandOutcome(stage, crashAll(stage), "exact");
+      written.check();
+      let items = 0;
+      for (const { id } of stage.cluster.control.newest.shards) {
+        const store = stage.running(stage.primary(id)).driver.shard(id)?.store;
+        items += store?.stats().find(({ name }) => name === jobs)?.items ?? 0;
+      }
+      const expected = [...written.values.values()].filter(Boolean).length;
+      stage.demand(items === expected, "I46", `the shards have ${items} items, not ${expected}`);
+    }
+  },
+};
+
+const damaged: Directed = {
+  name: "journal-damaged",
+  rule: "§21 a damaged journal is restored up to the damage, and a loss is recorded",
+  knobs: knobsWith(1),
+  script(stage) {
+    const written = prepare(stage);
+    const { journal } = stage.primary(0).disk;
+    new Written(stage).put("damaged");
+    written.values.set("damaged", undefined);
+    journal.flipBit(100);
+    demandOutcome(stage, crashAll(stage), "lossy");
+    written.check();
+    awaitWhole(stage);
+    const [other] = stage.others(stage.primary(0));
+    demandOutcome(stage, crashAll(stage, other && { survivor: other }), "lost");
+    new Written(stage).fill(1).check();
+  },
+};
+
+const fullPrimary: Directed = {
+  name: "journal-full-on-a-primary",
+  rule: "§21 a primary whose disk fails hands its shard over, and leaves the recovery set",
+  knobs: knobsWith(2),
+  script(stage) {
+    const written = prepare(stage);
+    const primary = stage.primary(0);
+    primary.disk.journal.fault = "full";
+    written.put("during");
+    const isMember = stage.shard(0).recoverySet?.some(({ node }) => node === primary.id);
+    stage.demand(isMember === false, "I44", `${primary.id} is still in the recovery set`);
+    primary.disk.journal.fault = undefined;
+    awaitWhole(stage);
+    demandOutcome(stage, crashAll(stage, { survivor: primary }), "exact");
+    written.check();
+  },
+};
+
+const fullLast: Directed = {
+  name: "journal-full-on-the-last-replica",
+  rule: "§21 the last replica refuses durable requests while its disk fails, and serves caches",
+  knobs: knobsWith(1),
+  script(stage) {
+    const written = prepare(stage);
+    const node = stage.primary(0);
+    for (const fault of ["full", "failing"] as const) {
+      if (fault === "failing") stage.changeSettings({ journal: "synced" });
+      stage.runFor(1000);
+      node.disk.journal.fault = fault;
+      for (const key of ["first", "second"]) {
+        const asking = beginPut(stage, node, key, "unwritten");
+        stage.until("an answer", () => asking.answer !== undefined);
+        stage.demand(!isStored(asking), "I44", `a ${fault} disk took the ${key} write`);
+      }
+      stage.set("cache");
+      node.disk.journal.fault = undefined;
+      written.put(fault);
+    }
+    demandOutcome(stage, crashAll(stage), "exact");
+    written.check();
+  },
+};
+
+export const journalScenarios: readonly Directed[] = [
+  synced,
+  refilled,
+  restarted,
+  enabled,
+  compacted,
+  powerCut,
+  weakened,
+  resharded,
+  damaged,
+  fullPrimary,
+  fullLast,
+];

@@ -1,0 +1,51 @@
+// Faults that concern the journal: power cuts, full, failing, slow and rotten disks, and changes of
+// the journal's mode.
+
+import { instant } from "../../../src/base/time.js";
+import { journalModes } from "../../../src/model/settings.js";
+import type { SimNode } from "../../world/sim/sim-node.js";
+import { type Begun, type FaultContext, namesOf, nothingToUndo } from "./fault.js";
+
+/** The machines lose what they have not synced, and start again one after the other. */
+export function cutPower({ cluster, random }: FaultContext, nodes: readonly SimNode[]): Begun {
+  for (const node of nodes) node.cutPower(random.pick(["lost", "random", "random"]));
+  const undo = (): void => {
+    const apartMs = random.pick([0, 500, 2500]);
+    for (const node of nodes) cluster.scheduler.after(random.float() * apartMs, () => node.boot());
+  };
+  return { whom: namesOf(nodes), undo };
+}
+
+/** Only the journal is affected, since the Raft log has a reserve. */
+export function breakJournal(node: SimNode | undefined, fault: "full" | "failing"): Begun {
+  if (node === undefined) return undefined;
+  const { journal } = node.disk;
+  journal.fault = fault;
+  const undo = (): void => {
+    journal.fault = undefined;
+  };
+  return { whom: node.id, undo };
+}
+
+export function hangJournal({ cluster, duration }: FaultContext, node: SimNode): Begun {
+  node.disk.journal.hangsUntil = cluster.now + Math.min(duration, 3000);
+  return { whom: node.id, undo: nothingToUndo };
+}
+
+/** A bit of the journal flips, and all processes die before a new base replaces it. */
+export function rotJournal({ cluster }: FaultContext, node: SimNode): Begun {
+  if (!node.disk.journal.flipBit()) return undefined;
+  for (const one of cluster.nodes.values()) one.kill();
+  return { whom: node.id, undo: () => cluster.bootAll() };
+}
+
+export function changeJournalMode({ cluster, random }: FaultContext): Begun {
+  const running = cluster.leader()?.running;
+  if (running === undefined || cluster.control.newest.clusterVersion < 4) return undefined;
+  const journal = random.pick([...journalModes]);
+  running.process.run("client", () => {
+    const options = { requestId: "", basisIndex: 0, deadline: instant(running.clock.now() + 5000) };
+    running.cluster.set({ journal }, options, () => undefined);
+  });
+  return { whom: journal, undo: nothingToUndo };
+}

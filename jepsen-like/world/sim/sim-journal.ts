@@ -1,0 +1,131 @@
+// The journal files of a simulated disk. Appended bytes survive a process, and synced ones a power
+// cut, which may tear the rest or fill it with zeros. The disk may be slow, full or failing.
+
+import { crc32 } from "node:zlib";
+import { concatBytes } from "../../../src/base/bytes.js";
+import type { Random } from "../../../src/base/random.js";
+import type { JournalFiles } from "../../../src/ports/journal-files.js";
+import type { Scheduler } from "./scheduler.js";
+
+type File = { parts: Uint8Array[]; length: number; synced: number; isListed: boolean };
+
+/** `lost` = nothing unsynced survives; `random` = any part of each file's tail does. */
+export type PowerCut = "lost" | "random";
+
+export class SimJournal {
+  /** `full` = appends fail, perhaps after a part; `failing` = syncs do. */
+  fault: "full" | "failing" | undefined;
+  /** Milliseconds that a sync or a read takes, at most. */
+  delayMsMax = 4;
+  /** No sync ends before this true time. */
+  hangsUntil = 0;
+  readonly #scheduler: Scheduler;
+  readonly #random: Random;
+  readonly #files = new Map<number, File>();
+  #boots = 0;
+
+  constructor(scheduler: Scheduler, random: Random) {
+    this.#scheduler = scheduler;
+    this.#random = random;
+  }
+
+  /** The size of all files. */
+  get bytes(): number {
+    return [...this.#files.values()].reduce((sum, { length }) => sum + length, 0);
+  }
+
+  get fileCount(): number {
+    return this.#files.size;
+  }
+
+  /** The port for one process. @param run runs a callback in it, unless it has ended */
+  open(run: (work: () => void) => void): JournalFiles {
+    const later = (work: () => void, notBefore = 0): void => {
+      const delay = this.#random.float() * this.delayMsMax;
+      const at = Math.max(this.#scheduler.now, notBefore) + delay;
+      this.#scheduler.at(at, () => run(work));
+    };
+    let newest = Math.max(0, ...this.#files.keys());
+    return {
+      bootId: `boot ${this.#boots}`,
+      checksum: (bytes) => crc32(bytes),
+      list: () => [...this.#files.keys()],
+      create: () => {
+        if (this.fault === "full") throw new Error("no space left on device");
+        this.#files.set(++newest, { parts: [], length: 0, synced: 0, isListed: false });
+        return newest;
+      },
+      append: (number, bytes) => this.#append(number, bytes),
+      sync: (number, done) => {
+        const file = this.#files.get(number);
+        const length = file?.length ?? 0;
+        const end = (): void => {
+          if (this.#scheduler.now < this.hangsUntil) later(end, this.hangsUntil);
+          else if (this.fault === "failing" || file === undefined) done({ message: "I/O error" });
+          else {
+            Object.assign(file, { synced: Math.max(file.synced, length), isListed: true });
+            done(undefined);
+          }
+        };
+        later(end);
+      },
+      close: () => undefined,
+      read: (number, { at, length }, done) => {
+        later(() => {
+          const file = this.#files.get(number);
+          done(file ? contentsOf(file).slice(at, at + length) : { message: "no such file" });
+        });
+      },
+      remove: (number) => void this.#files.delete(number),
+    };
+  }
+
+  /** The machine restarts. Call it when its process has ended. */
+  cutPower(cut: PowerCut): void {
+    this.#boots++;
+    this.hangsUntil = 0;
+    const random = this.#random;
+    for (const [number, file] of this.#files) {
+      const kept = cut === "lost" ? file.synced : random.between(file.synced, file.length);
+      const zeros = cut === "random" && random.chance(0.3) ? file.length - kept : 0;
+      const bytes = concatBytes([contentsOf(file).subarray(0, kept), new Uint8Array(zeros)]);
+      const { length } = bytes;
+      if (!file.isListed && (cut === "lost" || random.chance(0.3))) this.#files.delete(number);
+      else this.#files.set(number, { parts: [bytes], length, synced: length, isListed: true });
+    }
+  }
+
+  /**
+   * Flips a bit; false = there is none.
+   * @param back how far before the end of the newest file; default: anywhere
+   */
+  flipBit(back?: number): boolean {
+    const files = [...this.#files.values()].filter(({ length }) => length > (back ?? 0));
+    const file = back === undefined && files.length > 0 ? this.#random.pick(files) : files.at(-1);
+    if (file === undefined) return false;
+    const bytes = contentsOf(file);
+    const at = back === undefined ? this.#random.between(0, bytes.length - 1) : bytes.length - back;
+    bytes[at] = (bytes[at] ?? 0) ^ (1 << this.#random.between(0, 7));
+    return true;
+  }
+
+  /** Somebody deletes all files. */
+  wipe(): void {
+    this.#files.clear();
+  }
+
+  #append(number: number, bytes: Uint8Array): void {
+    const file = this.#files.get(number);
+    if (file === undefined) throw new Error("no such file");
+    const length = this.fault === "full" ? this.#random.between(0, bytes.length - 1) : bytes.length;
+    file.parts.push(bytes.slice(0, length));
+    file.length += length;
+    if (length < bytes.length) throw new Error("no space left on device");
+  }
+}
+
+function contentsOf(file: File): Uint8Array {
+  const whole = (file.parts.length === 1 && file.parts[0]) || concatBytes(file.parts);
+  file.parts = [whole];
+  return whole;
+}
