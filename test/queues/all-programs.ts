@@ -1,5 +1,6 @@
 // The real programs that must work on Holdfast as they do on Redis, and the database that they get.
 
+import { setTimeout as delay } from "node:timers/promises";
 import type { CacheClient } from "../../src/sdk/index.js";
 import { bull, bullmq } from "./bull-programs.js";
 import { processPrograms } from "./process-programs.js";
@@ -16,12 +17,18 @@ export const allPrograms: readonly Program[] = [
 export const queueDatabase = 1;
 
 /** The same as `cachectl namespace create jobs --queue redis_db=1`. */
-export async function createQueueDatabase({ admin }: CacheClient): Promise<void> {
+export async function createQueueDatabase(
+  { admin }: CacheClient,
+  more: Readonly<Record<string, string>> = {},
+): Promise<void> {
+  // A new cluster starts at the first version.
+  while ("durable" in more && (await admin.status()).version < 4) await delay(100);
   await admin.createNamespace("jobs", {
     one_slot: "true",
     eviction: "none",
     write_concern: "insync",
     trusted_outage: "none",
     redis_db: `${queueDatabase}`,
+    ...more,
   });
 }
