@@ -56,14 +56,15 @@ describe("a step", () => {
     expect(shard.evaluate(step("read {k}a")).kind).toBe("answer");
   });
 
-  it("is rejected when its tags would make its record too large for a message", () => {
+  it("is rejected in version 3 when its tags would make its record too large for a message", () => {
     const tags = Array.from({ length: 16 }, (_, at) => `${at}`.padEnd(256, "x"));
     const steps: StepProgram = (payload, items) => {
       const call = payloadBytes(payload);
       for (let at = 0; at < 4000; at++) items.set(utf8(`{k}${at}`), call, { ttl: "none", tags });
       return call;
     };
-    expect(shardWith({ steps }).refusal(step("v"))).toMatch(/ITEM_TOO_LARGE.*with tags/);
+    const shard = shardWith({ steps, clusterVersion: 3 });
+    expect(shard.refusal(step("v"))).toMatch(/ITEM_TOO_LARGE.*with tags/);
   });
 
   it("waits until the whole cluster knows steps", () => {
