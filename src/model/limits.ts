@@ -81,6 +81,10 @@ export const limits = {
   respBulkBytesOfStrangersMax: 16 * kib,
   /** Bytes of one reply of a step: it must fit into a message to the node that asked. */
   respReplyBytesMax: 15 * mib,
+  /** The same for a long operation, and for a collection that is read in parts. */
+  respLongReplyBytesMax: 80 * mib,
+  /** The same for an MGET of several slots. It is copied once more before it is sent. */
+  respSpreadReplyBytesMax: 128 * mib,
   /**
    * Bytes that one client of the Redis protocol may leave unread. Only what it is told unasked can
    * come to so much: its requests are not read while replies wait.

@@ -3,13 +3,17 @@
 
 import { emptyBytes } from "../base/bytes.js";
 import type { Random } from "../base/random.js";
+import { CacheError } from "../model/cache-error.js";
 import { coordinate, isCoordination } from "../model/coordination/coordinate.js";
+import { limits } from "../model/limits.js";
+import { exceedsSlice } from "../model/long-steps/signals.js";
 import { payloadBytes, type StepItem, type StepItems, type StepProgram } from "../model/step.js";
 import { errorReply, type Reply } from "../resp/reply.js";
 import { encodeReplies, type RespVersion } from "../resp/reply-writer.js";
 import { keysOf, malformed } from "./commands/command.js";
 import { itemCommand } from "./commands/item-commands.js";
 import { eventsOf, type KeyEvent } from "./key-events.js";
+import { KeyGuesses } from "./key-guesses.js";
 import { backgroundScriptMs, ScriptBudget, type ScriptClock } from "./lua/budget.js";
 import { runPipeline } from "./pipeline-step.js";
 import { PrefixedItems } from "./prefixed-items.js";
@@ -77,6 +81,7 @@ class Step implements ScriptHost {
   readonly #world: StepWorld;
   readonly #call: StepCall;
   readonly #view: StepItems;
+  readonly #guesses: KeyGuesses | undefined;
 
   constructor(world: StepWorld, prepared: PreparedCall, view: StepItems) {
     const call = prepared.step;
@@ -88,6 +93,10 @@ class Step implements ScriptHost {
     this.#call = call;
     this.#view = tag.length > 0 ? new PrefixedItems(view, tag) : view;
     this.items = this.#open(world.clock.wall());
+    const { work } = call;
+    const hasScripts = work.kind === "script" || work.kind === "mixed";
+    this.#guesses = hasScripts && this.items.takesHints ? new KeyGuesses() : undefined;
+    if (work.kind === "script") this.#guesses?.note(work.args);
   }
 
   get version(): RespVersion {
@@ -116,7 +125,7 @@ class Step implements ScriptHost {
   }
 
   execute(): StepResult {
-    const { watched, work, version, isKept } = this.#call;
+    const { watched, work, isKept } = this.#call;
     const { items } = this;
     this.#view.expect?.([...watched.map(({ key }) => key), ...namedKeys(work)]);
     const isAborted =
@@ -132,7 +141,7 @@ class Step implements ScriptHost {
     }
     return {
       isAborted,
-      replies: encodeReplies(replies, version),
+      replies: this.#encode(replies),
       isChanged: items.isChanged,
       seen: isKept ? items.seen() : [],
       elsewhere,
@@ -149,7 +158,7 @@ class Step implements ScriptHost {
     if (wrong !== undefined) return errorReply(wrong);
     const { items } = this;
     items.work.charge(words.length / 2);
-    if (words.length > 4) this.#view.expect?.(keysOf(command, words));
+    if (items.takesHints) this.#expect(keysOf(command, words));
     let reply: Reply;
     try {
       reply = command.run(items, words);
@@ -157,12 +166,32 @@ class Step implements ScriptHost {
       if (!(error instanceof CommandError)) throw error;
       reply = errorReply(error.message);
     }
+    this.#guesses?.note(reply);
     const isTracked = this.#call.isKept && command.writes !== true;
     const changed = items.ran(isTracked ? keysOf(command, words) : undefined);
     if (changed !== undefined) {
       for (const event of eventsOf(items, command, words, changed)) this.#events.push(event);
     }
     return reply;
+  }
+
+  #expect(keys: readonly Uint8Array[]): void {
+    const [first] = keys;
+    const isLone = first !== undefined && keys.length === 1;
+    this.items.expect(isLone ? (this.#guesses?.like(first) ?? []) : keys);
+  }
+
+  #encode(replies: readonly Reply[]): Uint8Array[] {
+    const isLong = this.#world.thread === "background";
+    try {
+      return encodeReplies(
+        replies,
+        this.version,
+        isLong ? limits.respLongReplyBytesMax : undefined,
+      );
+    } catch (error) {
+      throw error instanceof CacheError && this.slice !== undefined ? exceedsSlice() : error;
+    }
   }
 
   #restart(): StepResult {

@@ -30,7 +30,7 @@ const noLists = { 2: utf8("*-1\r\n"), 3: utf8("_\r\n") } as const;
 /** Collects replies until they are taken. */
 export class ReplyWriter {
   version: RespVersion = 2;
-  readonly #bytesMax: number;
+  bytesMax: number;
   #bytes: Uint8Array = noBytes;
   #view: DataView = emptyView;
   #buffer: ArrayBufferLike = noBytes.buffer;
@@ -39,7 +39,7 @@ export class ReplyWriter {
 
   /** @param bytesMax how many bytes it may hold at once */
   constructor(bytesMax: number = Number.POSITIVE_INFINITY) {
-    this.#bytesMax = bytesMax;
+    this.bytesMax = bytesMax;
   }
 
   /** Bytes that were written and not taken. */
@@ -237,8 +237,8 @@ export class ReplyWriter {
   #renew(count: number): void {
     const { length } = this;
     const needed = length + count;
-    if (needed > this.#bytesMax) throw tooLong(this.#bytesMax);
-    const wanted = Math.min(this.#bytesMax, length === 0 ? count : 2 * needed);
+    if (needed > this.bytesMax) throw tooLong(this.bytesMax);
+    const wanted = Math.min(this.bytesMax, length === 0 ? count : 2 * needed);
     const next = new Uint8Array(Math.max(pieceBytes, wanted));
     next.set(this.#bytes.subarray(this.#start, this.#end));
     this.#bytes = next;
@@ -253,8 +253,13 @@ export class ReplyWriter {
  * Replies as bytes, each for itself, in memory that they share.
  * @throws {CacheError} INVALID_ARGUMENT when they are too long together
  */
-export function encodeReplies(replies: readonly Reply[], version: RespVersion): Uint8Array[] {
-  const writer = idleWriter ?? new ReplyWriter(limits.respReplyBytesMax);
+export function encodeReplies(
+  replies: readonly Reply[],
+  version: RespVersion,
+  bytesMax: number = limits.respReplyBytesMax,
+): Uint8Array[] {
+  const writer = idleWriter ?? new ReplyWriter();
+  writer.bytesMax = bytesMax;
   idleWriter = undefined;
   writer.version = version;
   const encoded: Uint8Array[] = [];
@@ -262,7 +267,7 @@ export function encodeReplies(replies: readonly Reply[], version: RespVersion): 
   for (const reply of replies) {
     writer.reply(reply);
     bytes += writer.length;
-    if (bytes > limits.respReplyBytesMax) throw tooLong(limits.respReplyBytesMax);
+    if (bytes > bytesMax) throw tooLong(bytesMax);
     encoded.push(writer.take());
   }
   if (bytes < pieceBytes) idleWriter = writer;
@@ -275,7 +280,7 @@ let idleWriter: ReplyWriter | undefined;
 /** Ends every error that a smaller read would avoid. Nodes of all versions match on this text. */
 export const askForLess = "ask for less at once";
 
-function tooLong(bytesMax: number): CacheError {
+export function tooLong(bytesMax: number): CacheError {
   const text = `the reply would exceed ${bytesMax} bytes: ${askForLess}`;
   return new CacheError("ITEM_TOO_LARGE", text);
 }

@@ -19,8 +19,17 @@ const times = <T>(length: number, one: (at: number) => T) =>
 
 it("refuses a transaction whose replies are too long together", async () => {
   await redis.set("a", large);
-  const gets = redis.multi(times(1000, () => ["get", "a"]));
-  await expect(gets.exec()).rejects.toThrow(/would exceed 15728640 bytes/);
+  const gets = (count: number) => redis.multi(times(count, () => ["get", "a"])).exec();
+  expect(await gets(200)).toHaveLength(200);
+  await expect(gets(1000)).rejects.toThrow(/would exceed 83886080 bytes/);
+});
+
+it("rejects an MGET of several slots whose reply is too long, and keeps the connection", async () => {
+  const keys = times(8, String);
+  for (const key of keys) await redis.set(key, large);
+  const all = times(2000, (at) => String(at % 8));
+  await expect(redis.mget(all)).rejects.toThrow(/would exceed 134217728 bytes/);
+  expect(await redis.mget(keys)).toEqual(keys.map(() => large));
 });
 
 it("refuses to copy one large element thousands of times", async () => {

@@ -9,7 +9,7 @@ import { longJob, longOutcome } from "../../src/model/long-steps/messages.js";
 import { defaultNamespaceConfig } from "../../src/model/namespace-config.js";
 import { payloadBytes, type StepProgram } from "../../src/model/step.js";
 import { createStepProgram } from "../../src/redis/executor.js";
-import { decodeResult, PreparedCall } from "../../src/redis/steps.js";
+import { decodeResult, PreparedCall, type StepCall } from "../../src/redis/steps.js";
 import { bytesOf, textOf } from "../../src/redis/types/args.js";
 import { build } from "../built-programs.js";
 import { LoneShard } from "../cache/lone-shard.js";
@@ -19,7 +19,7 @@ import { type RedisNode, startRedisNode } from "./redis-node.js";
 import { stillWorld } from "./step-world.js";
 
 /** Runs every call through the detached view and its commit. */
-function detached(program: StepProgram): StepProgram {
+function detached(program: StepProgram, onTrip?: () => void): StepProgram {
   return (payload, items) => {
     const { key, hasWaited, now, last } = items;
     const namespace = {
@@ -36,17 +36,21 @@ function detached(program: StepProgram): StepProgram {
       namespace,
     };
     const reads = new ReadSet();
-    const outcome = runDetached(program, longJob.encode(job), (request) =>
-      reads.serve(request, items),
-    );
+    const outcome = runDetached(program, longJob.encode(job), (request) => {
+      onTrip?.();
+      return reads.serve(request, items);
+    });
     items.discard();
     return reads.commit(longOutcome.decode(outcome), items);
   };
 }
 
 function transact(shard: LoneShard, commands: readonly (readonly string[])[]): string[] {
+  return perform(shard, { kind: "commands", commands: commands.map((one) => one.map(bytesOf)) });
+}
+
+function perform(shard: LoneShard, work: StepCall["work"]): string[] {
   const tag = utf8("{k}");
-  const work = { kind: "commands", commands: commands.map((one) => one.map(bytesOf)) } as const;
   const call = new PreparedCall({ version: 2, watched: [], isKept: false, work, tag }, 4);
   const rest = { isRead: false, writeConcern: undefined, identity: undefined } as const;
   const evaluation = shard.send({ kind: "step", namespace: "n", key: tag, call, ...rest });
@@ -69,6 +73,25 @@ it.each(Object.keys(families))("runs generated %s commands alike in the backgrou
     expect(transact(background, some)).toEqual(transact(main, some));
   }
   expect(background.digest()).toEqual(main.digest());
+});
+
+it("needs few round trips for the keys that a script derives from a list", () => {
+  let trips = 0;
+  const steps = detached(createStepProgram(stillWorld()), () => trips++);
+  const shard = new LoneShard({ steps });
+  const ids = Array.from({ length: 1000 }, (_, at) => `${at}`);
+  transact(shard, [
+    ["RPUSH", "ids", ...ids],
+    ["MSET", "job:7", "a", "job:900:logs", "b"],
+  ]);
+  const source = utf8(`local sum = 0
+    for _, id in ipairs(redis.call('LRANGE', 'ids', 0, -1)) do
+      sum = sum + redis.call('EXISTS', 'job:' .. id) + redis.call('DEL', 'job:' .. id .. ':logs')
+    end return sum`);
+  trips = 0;
+  const script = { source, sha: "1", keys: [], args: [], isRead: false, home: utf8("ids") };
+  expect(perform(shard, { kind: "script", ...script })).toEqual([":2\r\n"]);
+  expect(trips).toBeLessThan(20);
 });
 
 describe("a node", () => {

@@ -20,6 +20,7 @@ import {
 } from "../../model/data-request.js";
 import type { NodeId, Sequence, ShardId, Slot } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
+import { longStepsSince } from "../../model/long-steps/signals.js";
 import type { ReadMode } from "../../model/namespace-config.js";
 import { noSequence } from "../../model/sequence.js";
 import type { ShardMap } from "../../model/shard-map.js";
@@ -31,7 +32,7 @@ import type { ScriptMessage } from "../../redis/step-scripts.js";
 import { LocalCall, type StepCall, type StepResult, type Watched } from "../../redis/steps.js";
 import { type Args, crossSlot, integerOf, textOf, withPrefix } from "../../redis/types/args.js";
 import { type ErrorReply, errorReply, type Reply } from "../../resp/reply.js";
-import type { RespVersion } from "../../resp/reply-writer.js";
+import { type RespVersion, tooLong } from "../../resp/reply-writer.js";
 import type { CacheService } from "../../service/cache-service.js";
 import type { DirectCall } from "../../service/direct-call.js";
 import type { FastPath } from "../../service/fast-path.js";
@@ -144,7 +145,7 @@ const noWatches: readonly Watched[] = [];
 const versionNeeded = 2;
 /** The cluster version from which on collections may be so large that they are read in parts. */
 const partsSince = 3;
-/** Bytes of a step, with its envelope: it must fit into a message to another node. */
+/** Bytes of a step below cluster version 4, where it must fit into one message to another node. */
 const callBytesMax = limits.messageBytesMax - 128 * 1024;
 /** Slots that one request asks in one turn. */
 export const slotsAtOnce = 256;
@@ -293,8 +294,8 @@ export class Data {
     const step = { version, watched, isKept, work, tag, elementsMax, isAnnounced, longMs };
     const call = new LocalCall(step, present);
     call.keepsResult = how.turn === undefined;
-    const tooLong = tooLongForStep(call.length);
-    if (tooLong !== undefined) return tooLong;
+    const rejection = tooLongForStep(call.length, present);
+    if (rejection !== undefined) return rejection;
     const { tracking } = this.options;
     const answered =
       tracker && isKept ? tracking.sends(tracker, namespace, keeps ? readBy(work) : []) : undefined;
@@ -510,8 +511,20 @@ function spread(
   shares: readonly Share[],
   send: SendStep,
 ): MaybeAsync<Reply> {
-  const answers = forSlots(shares, (share) =>
-    send(share.key, commandsOf(commandsOfShare(command, words, share))),
+  let bytes = 0;
+  let excess: Rejection | undefined;
+  const bounded = (answer: StepAnswer): StepAnswer => {
+    if ("kind" in answer) return answer;
+    for (const reply of answer.replies) bytes += encodedBytes(reply).length;
+    if (bytes <= limits.respSpreadReplyBytesMax) return answer;
+    excess ??= errorOf(tooLong(limits.respSpreadReplyBytesMax));
+    return excess;
+  };
+  const answers = forSlots(
+    shares,
+    (share) =>
+      excess ??
+      andThen(send(share.key, commandsOf(commandsOfShare(command, words, share))), bounded),
   );
   return andThen(answers, (all) => {
     const replies = all.map((answer) => ("kind" in answer ? [answer] : answer.replies));
@@ -545,9 +558,10 @@ export function onlyReply(answer: StepAnswer): Reply {
 }
 
 /** The rejection of a step of so many bytes; undefined = it may be sent. */
-export function tooLongForStep(bytes: number): Rejection | undefined {
-  if (bytes <= callBytesMax) return undefined;
-  const text = `the request exceeds the limit of ${callBytesMax} bytes for one slot`;
+export function tooLongForStep(bytes: number, clusterVersion: number): Rejection | undefined {
+  const bytesMax = clusterVersion < longStepsSince ? callBytesMax : limits.longStepBytesMax;
+  if (bytes <= bytesMax) return undefined;
+  const text = `the request exceeds the limit of ${bytesMax} bytes for one slot`;
   return errorOf(new CacheError("ITEM_TOO_LARGE", text));
 }
 

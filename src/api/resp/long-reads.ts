@@ -4,6 +4,7 @@
 
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { bytesEqual, concatBytes, fromUtf8, utf8 } from "../../base/bytes.js";
+import { limits } from "../../model/limits.js";
 import type { StepCall } from "../../redis/steps.js";
 import type { Args } from "../../redis/types/args.js";
 import { type ErrorReply, errorReply, type Reply } from "../../resp/reply.js";
@@ -16,7 +17,7 @@ const partMax = 2000;
 /** After so many changes it is read atomically, as a long operation. */
 const triesMax = 2;
 /** Bytes of all parts together: they wait here for the client. */
-const bytesMax = 32 * 1024 * 1024;
+const bytesMax = limits.respLongReplyBytesMax;
 const newline = 0x0a;
 
 type Part = {

@@ -157,7 +157,7 @@ function slotRejection(
     for (const pieces of unitsOf(step.pieces)) {
       let bytes = 0;
       for (const { words } of pieces) for (const word of words) bytes += word.length;
-      const tooLong = tooLongForStep(bytes);
+      const tooLong = tooLongForStep(bytes, data.options.clusterVersion());
       if (tooLong !== undefined) return tooLong;
     }
   }

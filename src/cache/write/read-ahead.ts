@@ -12,6 +12,7 @@ import {
 
 /** Bytes that one operation may copy to the thread. */
 const fetchedBytesMax = 256 * 1024 * 1024;
+const expectedMax = 256 * 1024;
 const itemsAtOnce = 256;
 const pagesAtOnce = 64;
 
@@ -33,7 +34,9 @@ export class ReadAhead {
 
   expect(keys: readonly Uint8Array[]): void {
     if (keys.length < 2) return;
-    for (const [at, key] of keys.entries()) this.#expected.set(byteText(key), [keys, at]);
+    if (this.#expected.size + keys.length > expectedMax) this.#expected.clear();
+    for (const [at, key] of keys.slice(0, expectedMax).entries())
+      this.#expected.set(byteText(key), [keys, at]);
   }
 
   /** @throws {CacheError} on a conflict, or when the operation reads too much */

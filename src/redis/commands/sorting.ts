@@ -77,7 +77,8 @@ function lookUp(
   if (pattern === "#") return elements.map(bytesOf);
   items.work.charge(elements.length);
   const references = elements.map((one) => referenceOf(pattern, one));
-  items.expect(() => references.flatMap((one) => (one === undefined ? [] : [one.key])));
+  if (items.takesHints)
+    items.expect(references.flatMap((one) => (one === undefined ? [] : [one.key])));
   return references.map((one) => {
     if (one === undefined) return undefined;
     const { key, field } = one;

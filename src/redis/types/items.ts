@@ -200,9 +200,14 @@ export class Items {
     return page;
   }
 
-  /** See {@link StepItems.expect}. The keys are computed only if the hint is of use. */
-  expect(keys: () => readonly Uint8Array[]): void {
-    this.#items.expect?.(keys());
+  /** Whether {@link expect} has any effect. */
+  get takesHints(): boolean {
+    return this.#items.expect !== undefined;
+  }
+
+  /** See {@link StepItems.expect}. */
+  expect(keys: readonly Uint8Array[]): void {
+    this.#items.expect?.(keys);
   }
 
   item(key: Uint8Array): StepItem | undefined {

@@ -19,7 +19,7 @@ import { bytesOfScore, scoreIn, scoreOrder, scoreOrderBytes } from "./score-byte
 import type { Trees } from "./trees.js";
 
 const pageNumbers = 2 ** 32;
-const scanRestartsMax = 6;
+const scanRestartsMax = 7;
 const scanPart = { elementsMax: 100_000, pagesMax: 2048 };
 
 /** What all collections with names have in common: entries in the order of these. */
@@ -67,7 +67,7 @@ class PagedNames {
    * Whole pages, since the cursor names one: changes in between move entries to other indexes.
    *
    * If that page is gone, it was joined with another or the collection was rebuilt, so the scan
-   * starts again. The cursor counts these restarts, and each makes the parts larger. A scan thus
+   * starts again. The cursor counts these restarts, and all but the first make the parts larger. A scan thus
    * ends even if the collection is rebuilt more often than a client could walk it.
    */
   part(cursor: number, count: number): ScanPart {
@@ -76,7 +76,7 @@ class PagedNames {
     const earlier = cursor === 0 ? 0 : Math.floor((cursor - 1) / pageNumbers);
     const restarts = Math.min(earlier + (found === undefined ? 1 : 0), scanRestartsMax);
     const index = found ?? 0;
-    const wanted = Math.min(count * 8 ** restarts, scanPart.elementsMax);
+    const wanted = Math.min(count * 8 ** Math.max(0, restarts - 1), scanPart.elementsMax);
     let end = index;
     for (let pages = 0; pages < scanPart.pagesMax; pages++) {
       if (end >= tree.size || end - index >= wanted) break;
