@@ -111,7 +111,7 @@ export const restartMutants: readonly Mutant[] = [
     name: "sealed-without-the-dead",
     rule: "§12 a copy keeps what an invalidation killed until that can not be undone",
     at: "sealed-with-the-dead",
-    change: replaced("walkAll(at, partBytes, room)", "walk(at, partBytes)"),
+    change: replaced("walkAll(at, partBytes, room, only)", "walk(at, partBytes)"),
     test: "test/replication/sealed-copy.test.ts",
   },
   {
