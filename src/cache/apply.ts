@@ -43,6 +43,7 @@ export type ApplyContext = {
   readonly now: ShardTime;
 };
 
+// tidy: flat table, one row per record kind
 /** Applies a record. On a copy that is still being filled, the affected item may be missing. */
 export function applyRecord(state: ShardState, record: DataRecord, context: ApplyContext): void {
   const { sequence } = context;

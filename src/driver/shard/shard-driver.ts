@@ -3,8 +3,6 @@
 
 import { assert } from "../../base/assert.js";
 import { type Instant, longAgo } from "../../base/time.js";
-import type { Command } from "../../control/commands/command.js";
-import type { Origins } from "../../control/origin/origins.js";
 import type { ControlState } from "../../control/state/control-state.js";
 import { cutOf } from "../../control/state/operation.js";
 import { CacheError } from "../../model/cache-error.js";
@@ -27,15 +25,7 @@ import {
   type StepRequest,
   valueBytesOf,
 } from "../../model/data-request.js";
-import type {
-  Epoch,
-  MapVersion,
-  NamespaceId,
-  Sequence,
-  ShardId,
-  ShardTime,
-  Slot,
-} from "../../model/ids.js";
+import type { Epoch, NamespaceId, Sequence, ShardId, ShardTime, Slot } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import { isExceedsSlice } from "../../model/long-steps/signals.js";
 import { noSequence } from "../../model/sequence.js";
@@ -50,87 +40,28 @@ import {
   type ShardStore,
 } from "../../model/shard-store.js";
 import { slotOf } from "../../model/slot.js";
-import type { Metrics } from "../../ports/metrics.js";
-import type { RoundCounter } from "../../replication/backup.js";
-import type { CatchUpPacer } from "../../replication/catch-up-pacer.js";
-import type { Contacts } from "../../replication/contacts.js";
-import type { LogMemory } from "../../replication/log-memory.js";
 import type { ReplicationMessage } from "../../replication/message.js";
-import type { Send } from "../../replication/ready.js";
-import { type MergedCopy, Replica } from "../../replication/replica.js";
-import type { RestoredCopy, SealedParts } from "../../replication/sealed-copy.js";
-import type { HotKeys } from "../hot-keys/hot-keys.js";
+import { Replica } from "../../replication/replica.js";
+import type { SealedParts } from "../../replication/sealed-copy.js";
 import { KeyUses } from "../hot-keys/key-uses.js";
-import type { Journals } from "../journal/journals.js";
-import type { Inheritance, ShardJournal } from "../journal/shard-journal.js";
+import type { ShardJournal } from "../journal/shard-journal.js";
 import { ConfigLog, type LatestNews } from "./config-records.js";
 import { CopyDemands, readBy, waitsForPrimaryOnly } from "./copy-demands.js";
 import { DurableGate } from "./durable-gate.js";
 import { ShardFastPath, type ShardFastPathParts } from "./fast-path.js";
 import { type Cause, LinkRecords } from "./link-records.js";
-import type { LoadEnds } from "./load-ends.js";
-import type { LockGuard } from "./lock-guard.js";
-import type { LongSteps } from "./long-steps.js";
 import { leaseEndOf, nearTerms } from "./near-terms.js";
 import { outageRecords, staleReport } from "./outage.js";
 import { indeterminate, lapsed, overloaded, unknownNamespace } from "./refusals.js";
 import { type ReplyContext, replyTo, replyToRead } from "./replies.js";
-import type { RoomWaits } from "./room-waits.js";
 import { ShardAnswers } from "./shard-answers.js";
 import { refuse, type ShardCall } from "./shard-call.js";
 import { type FlushStats, type ReadyFlush, ShardFlushes } from "./shard-flushes.js";
-import { type LoadWaiters, ShardLoads } from "./shard-loads.js";
+import { ShardLoads } from "./shard-loads.js";
+import type { ShardOptions } from "./shard-options.js";
 import { ShardWaits } from "./shard-waits.js";
 
-export type ShardDriverOptions = {
-  readonly shard: ShardId;
-  readonly self: Member;
-  readonly store: ShardStore;
-  readonly settings: Settings;
-  readonly metrics: Metrics;
-  /** The copy that this one was split from. */
-  readonly origin?: ShardDriver | undefined;
-  readonly merged?: MergedCopy | undefined;
-  readonly recovered?: Omit<MergedCopy, "merge"> | undefined;
-  /** How its journal continues others after a split, merge or recovery. */
-  readonly inheritance?: Inheritance | undefined;
-  readonly journals: Pick<Journals, "open" | "now">;
-  readonly state: () => ControlState;
-  /** The copy as the node's process before this one left it, and the time when it was read. */
-  readonly restored?: { readonly copy: RestoredCopy; readonly now: Instant } | undefined;
-  /** Whether items count after an outage of any length. */
-  readonly trustsOutages: boolean;
-  readonly send: Send;
-  readonly rounds?: RoundCounter;
-  /** Limits the catch-up traffic of all copies that this process feeds. */
-  readonly pacer: CatchUpPacer;
-  /** What all copies that this process feeds tell of their nodes. */
-  readonly contacts: Contacts;
-  readonly logMemory: LogMemory;
-  /** Evictions that all shards of this process together may still log for shrunk budgets. */
-  readonly trims: { left: number };
-  /** Writes of this process that wait until other items have left for them. */
-  readonly roomWaits: RoomWaits;
-  readonly longSteps: LongSteps;
-  /** Callers in this process that wait for loads. */
-  readonly loadWaiters: LoadWaiters;
-  /** Counts the requests of this process by key. */
-  readonly hotKeys: HotKeys;
-  /** The budgets of the namespaces' origins, for all loads of this process. */
-  readonly origins: Origins;
-  readonly loadEnds: Pick<LoadEnds, "report">;
-  readonly locks: Pick<LockGuard, "admit">;
-  /** Submits a command. With `retry`, repeats it until it is in the Raft log. */
-  readonly submit: (command: Command, retry: boolean) => void;
-  /** Whether lease and takeover wait let this node serve the shard as primary at the epoch. */
-  readonly hasLease: (shard: ShardId, epoch: Epoch) => boolean;
-  /** The map version of this node's control state. */
-  readonly mapVersion: () => MapVersion;
-  /** The copy of another shard in this process. */
-  readonly copyOf: (shard: ShardId) => ShardDriver | undefined;
-  /** Reports that there are effects to carry out. */
-  readonly dirty: (driver: ShardDriver) => void;
-};
+export type ShardDriverOptions = ShardOptions<ShardDriver>;
 
 /** The copy of one shard on one node. */
 export class ShardDriver {

@@ -1,0 +1,76 @@
+// What the driver of a shard replica gets from its process.
+
+import type { Instant } from "../../base/time.js";
+import type { Command } from "../../control/commands/command.js";
+import type { Origins } from "../../control/origin/origins.js";
+import type { ControlState } from "../../control/state/control-state.js";
+import type { Epoch, MapVersion, ShardId } from "../../model/ids.js";
+import type { Settings } from "../../model/settings.js";
+import type { Member } from "../../model/shard-map.js";
+import type { ShardStore } from "../../model/shard-store.js";
+import type { Metrics } from "../../ports/metrics.js";
+import type { RoundCounter } from "../../replication/backup.js";
+import type { CatchUpPacer } from "../../replication/catch-up-pacer.js";
+import type { Contacts } from "../../replication/contacts.js";
+import type { LogMemory } from "../../replication/log-memory.js";
+import type { Send } from "../../replication/ready.js";
+import type { MergedCopy } from "../../replication/replica.js";
+import type { RestoredCopy } from "../../replication/sealed-copy.js";
+import type { HotKeys } from "../hot-keys/hot-keys.js";
+import type { Journals } from "../journal/journals.js";
+import type { Inheritance } from "../journal/shard-journal.js";
+import type { LoadEnds } from "./load-ends.js";
+import type { LockGuard } from "./lock-guard.js";
+import type { LongSteps } from "./long-steps.js";
+import type { RoomWaits } from "./room-waits.js";
+import type { LoadWaiters } from "./shard-loads.js";
+
+export type ShardOptions<Driver> = {
+  readonly shard: ShardId;
+  readonly self: Member;
+  readonly store: ShardStore;
+  readonly settings: Settings;
+  readonly metrics: Metrics;
+  /** The copy that this one was split from. */
+  readonly origin?: Driver | undefined;
+  readonly merged?: MergedCopy | undefined;
+  readonly recovered?: Omit<MergedCopy, "merge"> | undefined;
+  /** How its journal continues others after a split, merge or recovery. */
+  readonly inheritance?: Inheritance | undefined;
+  readonly journals: Pick<Journals, "open" | "now">;
+  readonly state: () => ControlState;
+  /** The copy as the node's process before this one left it, and the time when it was read. */
+  readonly restored?: { readonly copy: RestoredCopy; readonly now: Instant } | undefined;
+  /** Whether items count after an outage of any length. */
+  readonly trustsOutages: boolean;
+  readonly send: Send;
+  readonly rounds?: RoundCounter;
+  /** Limits the catch-up traffic of all copies that this process feeds. */
+  readonly pacer: CatchUpPacer;
+  /** What all copies that this process feeds tell of their nodes. */
+  readonly contacts: Contacts;
+  readonly logMemory: LogMemory;
+  /** Evictions that all shards of this process together may still log for shrunk budgets. */
+  readonly trims: { left: number };
+  /** Writes of this process that wait until other items have left for them. */
+  readonly roomWaits: RoomWaits;
+  readonly longSteps: LongSteps;
+  /** Callers in this process that wait for loads. */
+  readonly loadWaiters: LoadWaiters;
+  /** Counts the requests of this process by key. */
+  readonly hotKeys: HotKeys;
+  /** The budgets of the namespaces' origins, for all loads of this process. */
+  readonly origins: Origins;
+  readonly loadEnds: Pick<LoadEnds, "report">;
+  readonly locks: Pick<LockGuard, "admit">;
+  /** Submits a command. With `retry`, repeats it until it is in the Raft log. */
+  readonly submit: (command: Command, retry: boolean) => void;
+  /** Whether lease and takeover wait let this node serve the shard as primary at the epoch. */
+  readonly hasLease: (shard: ShardId, epoch: Epoch) => boolean;
+  /** The map version of this node's control state. */
+  readonly mapVersion: () => MapVersion;
+  /** The copy of another shard in this process. */
+  readonly copyOf: (shard: ShardId) => Driver | undefined;
+  /** Reports that there are effects to carry out. */
+  readonly dirty: (driver: Driver) => void;
+};
