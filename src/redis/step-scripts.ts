@@ -3,9 +3,7 @@
 
 import { emptyBytes } from "../base/bytes.js";
 import { CacheError } from "../model/cache-error.js";
-import type { Slot } from "../model/ids.js";
 import { exceedsSlice } from "../model/long-steps/signals.js";
-import { slotOf } from "../model/slot.js";
 import { errorReply, isError, type Reply } from "../resp/reply.js";
 import { keysOf, malformed } from "./commands/command.js";
 import { itemCommand } from "./commands/item-commands.js";
@@ -13,6 +11,7 @@ import { allKeys, scanKeys } from "./commands/key-scan.js";
 import { type ScriptBudget, ScriptLimitError } from "./lua/budget.js";
 import { runScript } from "./lua/run-script.js";
 import { headOf } from "./lua/shebang.js";
+import { type Borrowed, isKeyless, isListing, ScriptSlot } from "./script-rules.js";
 import {
   type Args,
   CommandError,
@@ -66,9 +65,7 @@ type ScriptWork = {
   readonly isRead: boolean;
   /** A key of its slot; empty = it names none. */
   readonly home: Uint8Array;
-  readonly borrowed?:
-    | readonly { readonly key: Uint8Array; readonly value: Uint8Array | undefined }[]
-    | undefined;
+  readonly borrowed?: readonly Borrowed[] | undefined;
 };
 
 /** A script without keys begins with one of another slot. */
@@ -126,17 +123,14 @@ class ScriptCalls {
   readonly #step: ScriptHost;
   readonly #work: ScriptWork;
   readonly #at: number;
-  readonly #home: Slot;
-  /** Until it is true, the first command with keys tells where the script belongs. */
-  #isPlaced: boolean;
+  readonly #slot: ScriptSlot;
   #isRead: boolean | undefined;
 
   constructor(step: ScriptHost, work: ScriptWork, at: number) {
     this.#at = at;
     this.#step = step;
     this.#work = work;
-    this.#home = slotOf(work.home);
-    this.#isPlaced = work.home.length > 0;
+    this.#slot = new ScriptSlot(work, step.items.isTogether);
   }
 
   call(words: Args): Reply {
@@ -146,10 +140,10 @@ class ScriptCalls {
     const command = itemCommand(words[0]);
     if (command === undefined) {
       const other = textOf(words[0] ?? emptyBytes).toLowerCase();
-      if (other === "scan" || other === "keys") return this.#list(other, words);
-      return ownReply(other, words, step, this.#at) ?? this.#unsupported(step.refusal(other));
+      if (isListing(other)) return this.#list(other, words);
+      const reply = isKeyless(other) ? ownReply(other, words, step, this.#at) : undefined;
+      return reply ?? this.#unsupported(step.refusal(other));
     }
-    const { name } = command;
     this.#isRead ??= work.isRead || headOf(work.source).isRead;
     if (this.#isRead && command.writes === true) {
       return errorReply("ERR Write commands are not allowed from read-only scripts.");
@@ -159,16 +153,12 @@ class ScriptCalls {
       return errorReply(wrongArityInScript);
     }
     if (wrong !== undefined) return errorReply(unknownInScript);
-    const keys = keysOf(command, words);
-    const other = keys.find((key) => !step.items.isTogether && slotOf(key) !== this.#home);
-    if (other !== undefined) {
-      const copy = work.borrowed?.find(({ key }) => Buffer.compare(key, other) === 0);
-      if (copy !== undefined && name === "get" && words.length === 2) return copy.value ?? null;
-      if (this.#isPlaced) return this.#unsupported(crossSlot);
-      throw new ElsewhereError(other);
-    }
-    this.#isPlaced ||= keys.length > 0;
-    return step.run(words);
+    const foreign = this.#slot.foreignKey(keysOf(command, words));
+    if (foreign === undefined) return step.run(words);
+    const borrowed = this.#slot.borrowedFor(command, foreign);
+    if (borrowed !== undefined) return borrowed.value ?? null;
+    if (this.#slot.isPlaced) return this.#unsupported(crossSlot);
+    throw new ElsewhereError(foreign);
   }
 
   #list(name: "scan" | "keys", words: Args): Reply {

@@ -4,9 +4,9 @@
 
 import { createHash } from "node:crypto";
 import { concatBytes, emptyBytes, utf8 } from "../../base/bytes.js";
-import { slotOf } from "../../model/slot.js";
 import { keysOf, malformed } from "../../redis/commands/command.js";
 import { itemCommand } from "../../redis/commands/item-commands.js";
+import { isKeyless, isListing, ScriptSlot } from "../../redis/script-rules.js";
 import type { ScriptMessage } from "../../redis/step-scripts.js";
 import type { StepCall } from "../../redis/steps.js";
 import { type Args, bytesOf, textOf } from "../../redis/types/args.js";
@@ -54,7 +54,6 @@ const prologue = utf8(
   local function __script(...) `.replace(/\s+/g, " "),
 );
 const epilogue = utf8("\nend return {__calls, (__script())}");
-const keylessCommands = new Set(["time", "ping", "echo", "publish", "spublish"]);
 
 /** Returns a script with the same effects, whose reply {@link traceOf} reads. */
 export function instrumented(source: Uint8Array): Uint8Array {
@@ -86,25 +85,25 @@ export function traceOf(script: Script, response: Uint8Array, version: RespVersi
 
 /** Explains why the cluster would reject these calls of a script, if it would. */
 export function incompatibilityOf(
-  { sha, home, borrowed = [] }: Script,
+  script: Script,
   calls: readonly Args[],
   isOneSlot: boolean,
 ): string | undefined {
-  const readable = new Set(borrowed.map(({ key }) => textOf(key)));
-  let slot = home.length > 0 ? slotOf(home) : undefined;
+  const slot = new ScriptSlot(script, isOneSlot);
   for (const call of calls) {
     const name = nameOf(call);
-    if (keylessCommands.has(name) || (isOneSlot && (name === "scan" || name === "keys"))) continue;
+    if (isKeyless(name) || (isOneSlot && isListing(name))) continue;
     const command = itemCommand(bytesOf(name));
-    const prefix = `script ${sha} calls ${name.replace(/[^\w.]/g, "?").toUpperCase()}`;
+    const prefix = `script ${script.sha} calls ${name.replace(/[^\w.]/g, "?").toUpperCase()}`;
     if (command === undefined) return `${prefix}, which Holdfast does not support in scripts`;
-    if (isOneSlot || malformed(command, call) !== undefined) continue;
-    for (const key of keysOf(command, call)) {
-      if (key.length === 0 || (name === "get" && readable.has(textOf(key)))) continue;
-      slot ??= slotOf(key);
-      if (slotOf(key) === slot) continue;
-      return `${prefix} on a key in another slot, which needs a common {tag} or one_slot=true`;
-    }
+    if (malformed(command, call) !== undefined) continue;
+    // An empty key stands for one that was too long to record.
+    const keys = keysOf(command, call).filter(({ length }) => length > 0);
+    const [first] = keys;
+    if (first === undefined || slot.borrowedFor(command, first) !== undefined) continue;
+    if (!slot.isPlaced) slot.moveTo(first);
+    if (slot.foreignKey(keys) === undefined) continue;
+    return `${prefix} on a key in another slot, which needs a common {tag} or one_slot=true`;
   }
   return undefined;
 }

@@ -1,0 +1,65 @@
+// Which commands and keys a script may use. The executor enforces these rules, and an import
+// applies them to the calls that a script has made on the source server.
+
+import type { Slot } from "../model/ids.js";
+import { slotOf } from "../model/slot.js";
+import type { ItemCommand } from "./commands/command.js";
+import { type Args, textOf } from "./types/args.js";
+
+const keylessCommands = new Set(["time", "ping", "echo", "publish", "spublish"]);
+
+/** Whether a script may call this command, which uses no items. @param name in lower case */
+export function isKeyless(name: string): boolean {
+  return keylessCommands.has(name);
+}
+
+/** Whether the command lists keys, which scripts may do only in a single-slot namespace. */
+export function isListing(name: string): name is "scan" | "keys" {
+  return name === "scan" || name === "keys";
+}
+
+/** A string of another slot as it was just before the script, which the script may GET. */
+export type Borrowed = { readonly key: Uint8Array; readonly value: Uint8Array | undefined };
+
+type Declared = {
+  /** A key of its slot; empty = it names none. */
+  readonly home: Uint8Array;
+  readonly borrowed?: readonly Borrowed[] | undefined;
+};
+
+/** Keeps the calls of one script within one slot. */
+export class ScriptSlot {
+  /** Until it is true, the first command with keys tells where the script belongs. */
+  isPlaced: boolean;
+  #slot: Slot;
+  readonly #borrowed: Declared["borrowed"];
+  readonly #isOneSlot: boolean;
+
+  /** @param isOneSlot whether the namespace has all its keys in one slot */
+  constructor({ home, borrowed }: Declared, isOneSlot: boolean) {
+    this.isPlaced = home.length > 0;
+    this.#slot = slotOf(home);
+    this.#borrowed = borrowed;
+    this.#isOneSlot = isOneSlot;
+  }
+
+  /** The first of a call's keys that is in another slot; undefined = there is none. */
+  foreignKey(keys: Args): Uint8Array | undefined {
+    if (this.#isOneSlot) return undefined;
+    for (const key of keys) if (slotOf(key) !== this.#slot) return key;
+    this.isPlaced ||= keys.length > 0;
+    return undefined;
+  }
+
+  /** What answers a call with this foreign key; undefined = nothing does. */
+  borrowedFor({ name }: ItemCommand, key: Uint8Array): Borrowed | undefined {
+    if (name !== "get") return undefined;
+    return this.#borrowed?.find((one) => textOf(one.key) === textOf(key));
+  }
+
+  /** Moves a script that is not placed yet to the slot of a key. */
+  moveTo(key: Uint8Array): void {
+    this.#slot = slotOf(key);
+    this.isPlaced = true;
+  }
+}
