@@ -1,4 +1,4 @@
-// Sends the requests that one turn forwards to the same node as one call (PROTOCOL §5). They stay
+// Sends the requests that one turn forwards to the same node as one call (PROTOCOL §C1). They stay
 // independent: each has its own epoch, identity and response, and one that has to wait at its
 // primary does not delay the others, since the call is answered in several parts.
 // Hot path: bench:mix.

@@ -35,6 +35,29 @@ describe("a script", () => {
     expect(run("return 1")).toBe(1);
   });
 
+  it("keeps the variables of closures, whatever reuses their stack slots", () => {
+    const text = `
+      local function counter(n) return function() n = n + 1 return n end end
+      local all = {}
+      for i = 1, 3 do local own = 10 * i all[i] = counter(own) all[i + 3] = function() return own end end
+      pcall(function() local kept = 7 all[7] = function() return kept end error("x") end)
+      local function fill(...) local a, b, c, d, e = ... return select("#", a, b, c, d, e), e end
+      local count, missing = fill(math.max(1, 2), string.byte("abc", 1, 2))
+      for i = 1, 7 do all[i] = all[i]() end
+      return { count, missing == nil and 1 or 0, unpack(all) }`;
+    expect(run(text)).toEqual([5, 1, 11, 21, 31, 10, 20, 30, 7]);
+  });
+
+  it("finds the keys of a table that is filled out of order and emptied", () => {
+    const text = `
+      local t = { [3] = "c", [2] = "b", [1.5] = "x" }
+      t[1] = "a" t[4] = "d" t[2] = nil t[2] = "B"
+      local joined, count = table.concat(t), 0
+      for key in pairs(t) do t[key] = nil count = count + 1 end
+      return { joined == "aBcd" and 1 or 0, count, #t, next(t) == nil and 1 or 0 }`;
+    expect(run(text)).toEqual([1, 5, 0, 1]);
+  });
+
   it("finds what every other script finds, whatever those returned or changed", () => {
     const random = run("return tostring(math.random())");
     for (const text of [

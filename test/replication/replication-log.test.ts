@@ -101,6 +101,17 @@ describe("the window of the log", () => {
     );
   });
 
+  it("reuses large pieces for records of about the same size, and keeps only a few", () => {
+    const memory = new LogMemory(256 * mib);
+    const pieces = Array.from({ length: 20 }, () => memory.piece(200_000));
+    for (const piece of pieces) memory.giveBack(piece);
+    expect(pieces).not.toContain(memory.piece(100_000));
+    const again = Array.from({ length: 20 }, () => memory.piece(200_100));
+    expect(new Set(again).size).toBe(20);
+    expect(again.filter((piece) => pieces.includes(piece))).toHaveLength(10);
+    for (const { byteLength } of again) expect(byteLength).toBeGreaterThanOrEqual(200_100);
+  });
+
   it("gives back every record as it was, whatever was pushed, dropped and truncated", () => {
     const random = new Random(7);
     const memory = new LogMemory(mib);

@@ -1,0 +1,68 @@
+// Pipelined writes to one local slot share a step, and still behave as if each had its own.
+
+import type { Redis } from "ioredis";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { Random } from "../../src/base/random.js";
+import { eventually } from "../eventually.js";
+import { type RedisNode, startRedisNode } from "./redis-node.js";
+
+type Line = readonly [name: string, ...words: (string | number)[]];
+
+async function pipelined(redis: Redis, lines: readonly Line[]): Promise<string[]> {
+  const pipeline = redis.pipeline();
+  for (const [name, ...words] of lines) pipeline.call(name, ...words);
+  return ((await pipeline.exec()) ?? []).map(([error, reply]) => `${error?.message ?? reply}`);
+}
+
+describe("pipelined writes to one slot", () => {
+  let node: RedisNode;
+  let redis: Redis;
+
+  beforeAll(async () => {
+    node = await startRedisNode();
+    redis = node.client();
+    await redis.ping();
+  });
+  afterAll(() => node[Symbol.asyncDispose]());
+
+  it("need fewer records than commands", async () => {
+    const { node: driver } = node.running;
+    const logged = () => driver.state.shards.reduce((sum, { id }) => sum + driver.lastOf(id), 0);
+    const before = logged();
+    const lines = Array.from({ length: 200 }, (_, at): Line => ["RPUSH", "many", at]);
+    expect(await pipelined(redis, lines)).toEqual(lines.map((_, at) => `${at + 1}`));
+    expect(logged() - before).toBeLessThan(100);
+  });
+
+  it("have the replies of single commands, also around errors and rejections", async () => {
+    const linesFor = (tag: string): Line[] => {
+      const random = new Random(1);
+      const key = (name: string): string => `{${tag}}${name}`;
+      return Array.from({ length: 400 }, (_, at) =>
+        random.pick<Line>([
+          ["RPUSH", key("list"), at],
+          ["LPOP", key("list")],
+          ["HINCRBY", key("hash"), at % 3, at],
+          ["ZADD", key("sorted"), at, at % 7],
+          ["ZPOPMIN", key("sorted")],
+          ["SADD", key("hash"), at],
+          at % 5 === 0 ? ["LRANGE", key("list"), 0, -1] : ["RPUSH", key("list"), at, at],
+          // Holdfast rejects it, which undoes a whole step.
+          at % 5 === 0 ? ["SETBIT", key("bits"), 2 ** 31, 1] : ["SETBIT", key("bits"), at % 9, 1],
+        ]),
+      );
+    };
+    const single: string[] = [];
+    for (const line of linesFor("single")) single.push(...(await pipelined(redis, [line])));
+    expect(await pipelined(redis, linesFor("joined"))).toEqual(single);
+  });
+
+  it("serve a blocked client before the next command", async () => {
+    const popped = node.client().blpop("{jobs}ready", 0);
+    await eventually(async () => expect(await redis.info("clients")).toMatch("blocked_clients:1"));
+    const others = Array.from({ length: 4 }, (_, at): Line => ["SADD", "{jobs}all", at]);
+    const lines: Line[] = [...others, ["RPUSH", "{jobs}ready", "job"], ["LPOP", "{jobs}ready"]];
+    expect((await pipelined(redis, lines)).slice(-2)).toEqual(["1", "null"]);
+    expect(await popped).toEqual(["{jobs}ready", "job"]);
+  });
+});

@@ -1,0 +1,80 @@
+// Requests that travel in one call keep their own outcomes.
+
+import { describe, expect, it } from "vitest";
+import { fromUtf8, utf8 } from "../../src/base/bytes.js";
+import { instant } from "../../src/base/time.js";
+import { PeerCalls } from "../../src/driver/peer-calls.js";
+import { CacheError } from "../../src/model/cache-error.js";
+import { nodeId } from "../../src/model/ids.js";
+import type { PeerMessage, PeerTransport } from "../../src/ports/peer-transport.js";
+import type { DataNode } from "../../src/service/data-node.js";
+import { ForwardBatches } from "../../src/service/forward-batches.js";
+
+const [sender, primary] = [nodeId("n1"), nodeId("n2")];
+
+/** Two nodes. The primary responds to a key with its name, unless that begins with "wait". */
+function pair() {
+  const clock = { now: () => instant(0), wall: () => 0 };
+  const turns: (() => void)[] = [];
+  const messages: string[] = [];
+  const outcomes: string[] = [];
+  const waiting = new Map<string, () => void>();
+  const start = (self: typeof sender, peer: () => PeerCalls) => {
+    const send = (_to: unknown, _lane: unknown, { kind, payload }: PeerMessage): boolean => {
+      messages.push(kind);
+      turns.push(() => peer()[kind === "call" ? "receiveCall" : "receiveAnswer"](self, payload));
+      return true;
+    };
+    const transport = { send } as unknown as PeerTransport;
+    const calls = new PeerCalls({ clock, transport, identity: { unique: () => "0".repeat(32) } });
+    const timers = { soon: (work: () => void) => turns.push(work) };
+    const node = { clock, calls, timers, metrics: { count: () => undefined } };
+    const batches = new ForwardBatches<string>(node as unknown as DataNode, {
+      conclude: (key, outcome) => {
+        const isError = outcome.kind === "answered" && !outcome.answer.ok;
+        outcomes.push(`${key}: ${isError ? outcome.answer.error.message : outcome.kind}`);
+      },
+      serve: (request, { epoch }, respond) => {
+        const key = request.kind === "get" ? fromUtf8(request.key) : "";
+        const error = new CacheError("NOT_FOUND", `${key} at ${epoch}`);
+        const finish = () => respond({ ok: false, error, shard: undefined });
+        if (key.startsWith("wait")) waiting.set(key, finish);
+        else finish();
+      },
+    });
+    return { calls, batches };
+  };
+  const near: ReturnType<typeof start> = start(sender, () => far.calls);
+  const far = start(primary, () => near.calls);
+  const add = (key: string, epoch = 1): void => {
+    const request = { kind: "get", namespace: "n", key: utf8(key), readMode: undefined } as const;
+    near.batches.add(primary, epoch, request, instant(1000), key);
+  };
+  const settle = (): string[] => {
+    while (turns.length > 0) turns.shift()?.();
+    return outcomes.splice(0);
+  };
+  return { add, settle, messages, waiting, calls: near.calls };
+}
+
+describe("a batch of forwards", () => {
+  it("takes one call for up to 256 requests of a turn", () => {
+    const { add, settle, messages, calls } = pair();
+    const keys = Array.from({ length: 300 }, (_, at) => `k${at}`);
+    for (const [at, key] of keys.entries()) add(key, at);
+    expect(settle()).toEqual(keys.map((key, at) => `${key}: ${key} at ${at}`));
+    expect(messages).toEqual(["call", "call", "answer", "answer"]);
+    expect(calls.isAwaited).toBe(false);
+  });
+
+  it("is not held up by requests that wait, and only those time out", () => {
+    const { add, settle, waiting, calls } = pair();
+    for (const key of ["wait-1", "a", "wait-2", "b"]) add(key);
+    expect(settle()).toEqual(["a: a at 1", "b: b at 1"]);
+    waiting.get("wait-2")?.();
+    expect(settle()).toEqual(["wait-2: wait-2 at 1"]);
+    calls.tick(instant(1000));
+    waiting.get("wait-1")?.();
+    expect(settle()).toEqual(["wait-1: timed-out"]);
+  });
+});
