@@ -13,8 +13,8 @@ import { jobDatabase, jobLoad, respLoad, type Subject, sdkLoad, sdkWorkloads } f
 import { cpuPerOperation, type Effort, latencies, requestsPerSecond } from "./measure.js";
 import { common, forwarded, other, type Workload } from "./workloads.js";
 
-const full = { turnMs: 250, warmUpMs: 1200, turns: 5, latencySeconds: 10 };
-const quick = { turnMs: 120, warmUpMs: 600, turns: 3, latencySeconds: 3 };
+const full = { turnMs: 250, warmUpMs: 2500, turns: 5, latencySeconds: 10 };
+const quick = { turnMs: 120, warmUpMs: 1200, turns: 3, latencySeconds: 3 };
 const pipelineDepth = 16;
 /** The ports of the first node's proxy listener and of the other servers, after the base port. */
 const [proxyOffset, peerOffset] = [50, 180];
