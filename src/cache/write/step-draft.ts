@@ -28,12 +28,13 @@ export class Draft implements StepItem {
   readonly #decision: Decision;
   /** How far the step's clock is behind the shard's. */
   readonly #behindMs: number;
+  readonly #isRead: boolean;
   #value: Uint8Array | undefined = undefined;
   #extras: Extras | undefined = undefined;
   /** The tags of a new item; undefined = the stored item keeps its tags, stamp and other fields. */
   #newTags: readonly string[] | undefined = undefined;
 
-  constructor(decision: Decision, key: Uint8Array, behindMs: number) {
+  constructor(decision: Decision, key: Uint8Array, behindMs: number, isRead: boolean) {
     this.key = key;
     this.target = decision.target(key);
     const { live } = this.target;
@@ -41,16 +42,19 @@ export class Draft implements StepItem {
     this.expiry = live === none ? (0 as ShardTime) : decision.state.items.expiresAt(live);
     this.#decision = decision;
     this.#behindMs = behindMs;
+    this.#isRead = isRead;
   }
 
-  /** A copy, since it may become part of a record, and making room for that moves stored items. */
+  /** In a write it is a copy: it may become part of a record, and making room moves items. */
   get value(): Uint8Array {
     if (this.#value !== undefined) return this.#value;
     const { items } = this.#decision.state;
     items.locate(this.target.live);
     const { source, start, length } = items;
     // A large value has just been assembled from its pieces.
-    this.#value = length === source.length ? source : pooledCopy(source, start, start + length);
+    if (length === source.length) this.#value = source;
+    else if (this.#isRead) this.#value = source.subarray(start, start + length);
+    else this.#value = pooledCopy(source, start, start + length);
     return this.#value;
   }
 

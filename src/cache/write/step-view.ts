@@ -277,7 +277,7 @@ export class StepView implements StepItems {
         "all keys of an atomic operation must be in one slot",
       );
     }
-    const draft = new Draft(this.#decision, key, this.#behindMs);
+    const draft = new Draft(this.#decision, key, this.#behindMs, this.#request.isRead);
     this.#noteRead(draft.target);
     this.#byKey?.set(byteText(key), draft);
     if (this.#drafts.push(draft) > unindexedMax) {
