@@ -89,8 +89,7 @@ export const memoryMutants: readonly Mutant[] = [
     rule: "§C2 a replica is filled once its node has room",
     at: "room-before-filling",
     change: valued("true"),
-    scenarios: ["replica-joins-a-full-node"],
-    seedsMax: 3,
+    test: "test/cache/room-plan.test.ts",
   },
   {
     name: "room-is-made-in-vain",

@@ -425,7 +425,7 @@ export const replicationMutants: readonly Mutant[] = [
     rule: "§8 budgets: copies keep up with their shards on nodes that are short of memory",
     at: "memory-of-copies",
     change: dropped,
-    scenarios: ["one-node-short-of-memory"],
+    scenarios: ["one-old-node-short-of-memory"],
     seedsMax: 5,
   },
 ];

@@ -124,7 +124,11 @@ const unheardGrant: Directed = {
     create(stage, "pages", pool);
     const [deaf, busy, small] = [stage.node(1), stage.node(2), stage.node(3)];
     stage.hold({ from: small, to: deaf, kind: "memory" });
-    write(stage, { namespace: "pages", count: 2 * perMib, shards: [shardLedBy(stage, busy)] });
+    // Its reports still name the grant from before.
+    for (let round = 0; round < 2; round++) {
+      write(stage, { namespace: "pages", count: perMib, shards: [shardLedBy(stage, busy)] });
+      if (round === 0) write(stage, { namespace: "pages", count: 2, shards: [shardLedBy(stage, deaf)] });
+    }
     write(stage, { namespace: "pages", count: 16, shards: [shardLedBy(stage, deaf)] });
     stage.runFor(100);
     isWithinMemory(stage);

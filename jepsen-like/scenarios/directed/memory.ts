@@ -1,6 +1,7 @@
 // Scripts of full caches. After the loss of others a node may hold more copies than the budgets
 // allow for. Only the primaries' records evict, on whichever node they are.
 
+import { firstRelease } from "../../world/sim/sim-network.js";
 import type { Directed } from "./directed.js";
 import { fullCacheScenarios } from "./full-caches.js";
 import { castOf, recordsOf } from "./parts.js";
@@ -57,6 +58,13 @@ const oneNodeShort: Directed = {
   },
 };
 
+/** The same before cluster version 4, where allowances take the place of grants. */
+const oneOldNodeShort: Directed = {
+  ...oneNodeShort,
+  name: "one-old-node-short-of-memory",
+  knobs: { ...oneNodeShort.knobs, release: firstRelease },
+};
+
 /** The coldest items of a node belong to a shard that it hands over, and then follows. */
 const evictionInHandOver: Directed = {
   name: "eviction-in-hand-over",
@@ -92,6 +100,7 @@ const evictionInHandOver: Directed = {
 
 export const memoryScenarios: readonly Directed[] = [
   oneNodeShort,
+  oneOldNodeShort,
   evictionInHandOver,
   ...fullCacheScenarios,
 ];

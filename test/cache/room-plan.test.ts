@@ -1,0 +1,53 @@
+// How a node divides its memory among the primaries of its replicas.
+import fc from "fast-check";
+import { expect, it } from "vitest";
+import { type Claimant, type PlannedReplica, planRoom } from "../../src/cache/budget/room-plan.js";
+import { nodeId, shardId } from "../../src/model/ids.js";
+
+const capacity = 1_000_000;
+const nothing = { bytes: 0, hot: 0 };
+
+function replica(at: number, bytes: number, more: Partial<PlannedReplica> = {}): PlannedReplica {
+  const usage = { bytes, pool: { bytes, hot: 0 }, fixed: nothing, poolPinned: 0 };
+  const names = { shard: shardId(at), primary: nodeId(`n${at}`) };
+  return { ...names, usage, bytesHere: bytes, isComplete: true, slots: 100, reserved: 0, ...more };
+}
+
+function plan(replicas: PlannedReplica[], claims: Partial<Claimant>[] = []) {
+  const idle = { wanted: 0, isEvicting: false, held: 0, isSilent: false };
+  const claimants = replicas.map((_, at) => ({ node: nodeId(`n${at}`), ...idle, ...claims[at] }));
+  const bytesHere = replicas.reduce((sum, one) => sum + one.bytesHere, 0);
+  return planRoom({ capacity, bytesHere, replicas, claimants });
+}
+
+it("makes room for a joining replica, and lets it be filled only then", () => {
+  const joining = replica(1, 400_000, { bytesHere: 0, isComplete: false });
+  const before = plan([replica(0, 900_000), joining]);
+  expect(before.paused).toEqual([1]);
+  expect(before.shares.map(({ room }) => room)).toEqual([-400_000, 0]);
+  expect(plan([replica(0, 500_000), joining]).paused).toEqual([]);
+});
+
+it("reports a replica that can never fit, and a pool that is nearly full of unevictable items", () => {
+  const pinned = (bytes: number) => ({ bytes, pool: nothing, fixed: nothing, poolPinned: bytes });
+  const here = replica(0, 855_000, { usage: pinned(855_000) });
+  expect(plan([here])).toMatchObject({ allowance: 1, pinnedFill: 0.95, pinnedRoom: 45_000 });
+  const joining = replica(1, 0, { usage: pinned(395_000), isComplete: false });
+  expect(plan([here, joining])).toMatchObject({ allowance: 0.8, paused: [1] });
+  expect(plan([replica(0, 900_000)])).toMatchObject({ allowance: 1, pinnedFill: 0, isFull: true });
+});
+
+it("never lets the grants that may be in force exceed the memory", () => {
+  const bytes = fc.integer({ min: 0, max: 200_000 });
+  const primaries = fc.array(fc.record({ used: bytes, held: bytes, wanted: bytes }), { maxLength: 8 });
+  const property = fc.property(primaries, (all) => {
+    const { shares } = plan(all.map(({ used }, at) => replica(at, used)), all);
+    let [before, after] = [0, 0];
+    for (const [at, { used, held }] of all.entries()) {
+      before += used + held;
+      after += used + Math.max(held, shares[at]?.room ?? 0);
+    }
+    expect(after).toBeLessThanOrEqual(Math.max(before, capacity));
+  });
+  fc.assert(property, { seed: 65, numRuns: 300 });
+});
