@@ -33,8 +33,7 @@ export const memoryMutants: readonly Mutant[] = [
     rule: "§C2 a lower limit frees room only once it is confirmed",
     at: "lower-limit-is-confirmed",
     change: valued("sent?.terms.limit ?? report.grown"),
-    scenarios: ["grant-is-not-heard"],
-    seedsMax: 3,
+    test: "test/cache/room-plan.test.ts",
   },
   {
     name: "write-waits-for-a-silent-node",

@@ -12,6 +12,7 @@ import { errorReply, type Reply } from "../resp/reply.js";
 import { encodeReplies, type RespVersion } from "../resp/reply-writer.js";
 import { keysOf, malformed } from "./commands/command.js";
 import { itemCommand } from "./commands/item-commands.js";
+import { runsWhenFull } from "./commands/when-full.js";
 import { eventsOf, type KeyEvent } from "./key-events.js";
 import { KeyGuesses } from "./key-guesses.js";
 import { backgroundScriptMs, ScriptBudget, type ScriptClock } from "./lua/budget.js";
@@ -75,6 +76,10 @@ class Step implements ScriptHost {
   #events: KeyEvent[] = [];
   #budget: ScriptBudget | undefined;
   #failures: Map<number, Reply> | undefined;
+  /** Whether it has run a command that a full namespace rejects. */
+  #needsRoom = false;
+  /** As in Redis, only a script's first write decides that. */
+  #script: "none" | "unwritten" | "written" = "none";
   /** Elements that it may process before it is deferred; undefined = it cannot be deferred. */
   readonly slice: number | undefined;
   readonly hasShardedMessages: boolean;
@@ -139,6 +144,7 @@ class Step implements ScriptHost {
       if (!(error instanceof ElsewhereError)) throw error;
       elsewhere = error.key;
     }
+    if (items.isChanged && !this.#needsRoom) this.#view.allowOverLimit();
     return {
       isAborted,
       replies: this.#encode(replies),
@@ -159,6 +165,10 @@ class Step implements ScriptHost {
     const { items } = this;
     items.work.charge(words.length / 2);
     if (items.takesHints) this.#expect(keysOf(command, words));
+    if (command.writes === true && this.#script !== "written") {
+      this.#needsRoom ||= !runsWhenFull.has(command.name);
+      if (this.#script === "unwritten") this.#script = "written";
+    }
     let reply: Reply;
     try {
       reply = command.run(items, words);
@@ -191,6 +201,15 @@ class Step implements ScriptHost {
       );
     } catch (error) {
       throw error instanceof CacheError && this.slice !== undefined ? exceedsSlice() : error;
+    }
+  }
+
+  runScript(work: Parameters<typeof runScriptAt>[1], at: number): Reply {
+    this.#script = "unwritten";
+    try {
+      return runScriptAt(this, work, at);
+    } finally {
+      this.#script = "none";
     }
   }
 
@@ -237,7 +256,7 @@ function repliesOf(step: Step, work: StepCall["work"]): Reply[] {
     }
     case "script":
       items.work.charge((work.keys.length + work.args.length) / 8);
-      return [runScriptAt(step, work, 0)];
+      return [step.runScript(work, 0)];
     case "mixed":
       return runMixed(step, work);
     case "copies":
@@ -261,7 +280,7 @@ function runMixed(
     const keys = rest.splice(0, integerOf(count));
     const isRead = textOf(name).toLowerCase() === "evalsha_ro";
     const home = keys[0] ?? emptyBytes;
-    return runScriptAt(step, { ...script, keys, args: rest, isRead, home }, at);
+    return step.runScript({ ...script, keys, args: rest, isRead, home }, at);
   });
 }
 

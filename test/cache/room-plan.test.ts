@@ -1,8 +1,11 @@
 // How a node divides its memory among the primaries of its replicas.
 import fc from "fast-check";
 import { expect, it } from "vitest";
+import { instant } from "../../src/base/time.js";
 import { type Claimant, type PlannedReplica, planRoom } from "../../src/cache/budget/room-plan.js";
-import { nodeId, shardId } from "../../src/model/ids.js";
+import type { Grant } from "../../src/driver/memory/messages.js";
+import { RoomGrants } from "../../src/driver/memory/room-grants.js";
+import { incarnation, nodeId, shardId } from "../../src/model/ids.js";
 
 const capacity = 1_000_000;
 const nothing = { bytes: 0, hot: 0 };
@@ -39,9 +42,14 @@ it("reports a replica that can never fit, and a pool that is nearly full of unev
 
 it("never lets the grants that may be in force exceed the memory", () => {
   const bytes = fc.integer({ min: 0, max: 200_000 });
-  const primaries = fc.array(fc.record({ used: bytes, held: bytes, wanted: bytes }), { maxLength: 8 });
+  const primaries = fc.array(fc.record({ used: bytes, held: bytes, wanted: bytes }), {
+    maxLength: 8,
+  });
   const property = fc.property(primaries, (all) => {
-    const { shares } = plan(all.map(({ used }, at) => replica(at, used)), all);
+    const { shares } = plan(
+      all.map(({ used }, at) => replica(at, used)),
+      all,
+    );
     let [before, after] = [0, 0];
     for (const [at, { used, held }] of all.entries()) {
       before += used + held;
@@ -50,4 +58,29 @@ it("never lets the grants that may be in force exceed the memory", () => {
     expect(after).toBeLessThanOrEqual(Math.max(before, capacity));
   });
   fc.assert(property, { seed: 65, numRuns: 300 });
+});
+
+it("grants room again only when a report confirms the lower limit", () => {
+  const last = new Map<string, Grant>();
+  const self = { node: nodeId("self"), incarnation: incarnation(1) };
+  const grants = new RoomGrants(self, (to, grant) => last.set(to, grant));
+  const replicas = [replica(0, 0), replica(1, 0)];
+  let number = 0;
+  const report = (node: string, grant: number): Grant | undefined => {
+    const head = { from: incarnation(2), to: self.incarnation, number: ++number, grant };
+    const account = { grown: 0, pinned: 0, wanted: 0, isEvicting: false, shards: [] };
+    grants.receive(
+      nodeId(node),
+      { kind: "report", wantsAnswer: true, ...head, ...account },
+      instant(0),
+    );
+    grants.settle({ capacity, bytesHere: 0, replicas }, instant(0));
+    return last.get(node);
+  };
+  const whole = report("n0", 0);
+  expect([whole?.terms.limit, report("n1", 0)?.terms.limit]).toEqual([900_000, 0]);
+  const lower = report("n0", whole?.number ?? 0);
+  expect([lower?.terms.limit, last.get("n1")?.terms.limit]).toEqual([450_000, 0]);
+  report("n0", lower?.number ?? 0);
+  expect(last.get("n1")?.terms.limit).toBe(450_000);
 });

@@ -48,6 +48,7 @@ it("sets the policy of the selected database only, and new ones take that of dat
 it.each([
   [20, { one_slot: "true" }],
   [21, { write_concern: "insync" }],
+  [24, { durable: "true" }],
 ])("never makes database %i with %j evict", async (db, config) => {
   const redis = await database(db, { ...config, eviction: "none", max_bytes: "1mb" });
   await expect(redis.config("SET", "maxmemory-policy", "allkeys-lru")).rejects.toThrow(/queues/);
@@ -74,4 +75,47 @@ it.each([
   await redis.set("a", 2, "EX", 900);
   await redis.set("e", 1);
   expect((await redis.keys("*")).sort()).toEqual(["b", "d", "e"]);
+});
+
+it("creates no namespace for reads, and lets them see the first write", async () => {
+  const [reader, writer] = [node.client({ db: 7 }), node.client({ db: 7 })];
+  const reads = reader.pipeline().get("k").hgetall("k").mget("a", "b").ttl("k").exists("k");
+  expect((await reads.exec())?.map(([error, reply]) => error ?? reply)).toEqual([
+    null,
+    {},
+    [null, null],
+    -2,
+    0,
+  ]);
+  expect(await reader.xread("BLOCK", 1, "STREAMS", "s", "0")).toBeNull();
+  expect((await sdk.admin.namespaces()).map(({ name }) => name)).not.toContain("db7");
+  const blocked = reader.xread("BLOCK", 0, "STREAMS", "s", "0");
+  await writer.xadd("s", "1-1", "a", "b");
+  expect(await blocked).toEqual([["s", [["1-1", ["a", "b"]]]]]);
+});
+
+it("lets consumers work in a full database, and rejects producers", async () => {
+  const redis = await database(25, { one_slot: "true", eviction: "none", max_items: "3" });
+  await redis
+    .pipeline()
+    .xadd("s", "1-1", "a", "b")
+    .sadd("set", "a", "b")
+    .rpush("list", "a", "b")
+    .exec();
+  await redis.xgroup("CREATE", "s", "g", "0");
+  await sdk.admin.waitEffective(
+    "n25",
+    (await sdk.admin.setNamespace("n25", { max_items: "2" })).index,
+  );
+  await expect(redis.xadd("t", "*", "a", "b")).rejects.toThrow(/^OOM/);
+  const [pop, add] = ["redis.call('LPOP', 'list')", "redis.call('SET', 'active', 1)"];
+  await expect(redis.eval(`${add} ${pop}`, 0)).rejects.toThrow(/OOM/);
+  await redis.eval(`${pop} ${add}`, 0);
+  expect(await redis.xreadgroup("GROUP", "g", "c".repeat(200), "STREAMS", "s", ">")).toHaveLength(
+    1,
+  );
+  expect([
+    await redis.smove("set", "done", "a"),
+    await redis.rename("list", "l".repeat(200)),
+  ]).toEqual([1, "OK"]);
 });

@@ -49,6 +49,7 @@ import type { Notifications } from "./push/notifications.js";
 import { knowsOwnChanges, type Tracker, type Tracking } from "./push/tracking.js";
 import { relayStep } from "./relayed-steps.js";
 import { commandsOfShare, encodedBytes, joinShares, type Share, sharesOf } from "./spread.js";
+import { readUnusedDatabase, type UnusedDatabaseParts } from "./unused-database.js";
 
 /** The parts of a client that matter here. */
 export type DataClient = {
@@ -77,6 +78,7 @@ export type DataClient = {
 };
 
 export type DataOptions = {
+  readonly engine: UnusedDatabaseParts["engine"];
   readonly tracking: Pick<Tracking, "keepsNext" | "sends">;
   readonly publish: (message: Published) => void;
   readonly notifications: Pick<Notifications, "announce">;
@@ -422,6 +424,10 @@ export class Data {
       const isUnknown = !executed.ok && executed.error.code === "UNKNOWN_NAMESPACE";
       if (!isUnknown || !databases.isUnused(request.namespace)) {
         respond(executed);
+        return;
+      }
+      if (request.kind === "get" || (request.kind === "step" && request.isRead)) {
+        readUnusedDatabase(request, this.options, respond);
         return;
       }
       void databases.begin(request.namespace).then((isThere) => {

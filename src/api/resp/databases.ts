@@ -14,6 +14,7 @@ import {
   newNamespaceConfigAt,
   tooNewIn,
 } from "../../model/namespace-config.js";
+import { parseNamespaceAssignments } from "../../model/namespace-schema.js";
 import type { Clock } from "../../ports/clock.js";
 import { announcesCommands } from "../../redis/key-events.js";
 import { CommandError, integerOf } from "../../redis/types/args.js";
@@ -115,6 +116,10 @@ export class Databases {
     }
     const config = { ...record.config, ...changes };
     if (isDeepStrictEqual(config, record.config)) return Promise.resolve(undefined);
+    const checked = parseNamespaceAssignments([], config);
+    if (!checked.ok) {
+      return Promise.resolve(new CacheError("INVALID_ARGUMENT", checked.problems.join("; ")));
+    }
     const tooNew = tooNewIn(config, present);
     if (tooNew)
       return Promise.resolve(needsVersion(tooNew.what, { needed: tooNew.needed, present }));

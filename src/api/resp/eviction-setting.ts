@@ -36,6 +36,6 @@ export function chosenPolicy(
   return { problem: `${why}; use cachectl namespace set` };
 }
 
-function mustNeverEvict({ eviction, oneSlot, writeConcern }: NamespaceConfig): boolean {
-  return eviction === "none" && (oneSlot || writeConcern === "insync");
+function mustNeverEvict({ eviction, oneSlot, writeConcern, durable }: NamespaceConfig): boolean {
+  return durable || (eviction === "none" && (oneSlot || writeConcern === "insync"));
 }

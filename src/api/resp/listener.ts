@@ -302,6 +302,7 @@ export class RedisListener {
     const data = new Data({
       notifications,
       ...shared,
+      engine: node.options.engine,
       cache,
       databases,
       imports,
