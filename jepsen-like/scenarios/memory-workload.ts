@@ -1,5 +1,6 @@
-// Keeps small nodes full during a run: skewed writes to two namespaces of the pool, beside items that
-// must never be evicted. The checkers of the other workloads then prove that their reservations hold.
+// Keeps small nodes full during a run: skewed writes to two namespaces of the pool, beside items
+// that must never be evicted. The checkers of the other workloads then prove that their
+// reservations hold.
 
 import { utf8 } from "../../src/base/bytes.js";
 import type { Random } from "../../src/base/random.js";

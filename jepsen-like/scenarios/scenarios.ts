@@ -11,7 +11,9 @@ export type Scenario = {
   readonly faults?: RegExp;
   /** Whether the simulated cluster spans regions, which fail as a whole beside other faults. */
   readonly hasRegions?: boolean;
-  /** Whether the simulated nodes are small and kept full; otherwise the seed decides in the swarm. */
+  /**
+   * Whether the simulated nodes are small and kept full; otherwise the seed decides in the swarm.
+   */
   readonly isFull?: boolean;
   /** Callers of getOrLoad in the simulated world; if all namespaces are used, the seed decides. */
   readonly loaders?: number;

@@ -7,20 +7,27 @@ export const largeBufferBytes = 1024 * 1024;
 const headerBytes = 128 * 1024;
 const sparesMax = 16;
 
-/** Weak, so that an idle process keeps nothing. */
-const spares: WeakRef<ArrayBuffer>[] = [];
+/** A reference that the collector may clear, so that an idle process keeps nothing. */
+type Spare = { deref(): ArrayBuffer | undefined };
 
-let watcher: (() => void) | undefined;
+export type LargeBufferHost = {
+  readonly keep: (buffer: ArrayBuffer) => Spare;
+  /** Called whenever the process handles a large value. */
+  readonly onTake: () => void;
+};
 
-/** Sets a function that is called whenever this process handles a large value. */
-export function watchLargeBuffers(watch: () => void): void {
-  watcher = watch;
+const spares: Spare[] = [];
+let host: LargeBufferHost | undefined;
+
+/** Turns reuse on. Only nodes do. */
+export function reuseLargeBuffers(given: LargeBufferHost): void {
+  host = given;
 }
 
 /** A buffer of at least so many bytes, with any contents. */
 export function takeLargeBuffer(least: number): ArrayBuffer {
   const bytes = Math.max(largeBufferBytes, sizeClassOf(least - headerBytes)) + headerBytes;
-  watcher?.();
+  host?.onTake();
   for (let at = spares.length - 1; at >= 0; at--) {
     const spare = spares[at]?.deref();
     if (spare !== undefined && spare.byteLength !== bytes) continue;
@@ -33,7 +40,7 @@ export function takeLargeBuffer(least: number): ArrayBuffer {
 /** Takes back a buffer that nothing refers to any more. Small ones are left to the collector. */
 export function giveLargeBuffer(buffer: ArrayBufferLike): void {
   if (buffer.byteLength <= largeBufferBytes || !(buffer instanceof ArrayBuffer)) return;
-  if (spares.push(new WeakRef(buffer)) > sparesMax) spares.shift();
+  if (host !== undefined && spares.push(host.keep(buffer)) > sparesMax) spares.shift();
 }
 
 /** There are four classes for each power of two. */

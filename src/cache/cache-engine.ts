@@ -31,6 +31,9 @@ export type CacheEngineOptions = {
 /** Items of a split or merged store that one maintenance step moves to their shard. */
 const movedPerStep = 256;
 
+/** Where the empty store stands: its only record is its config. */
+const afterConfig = { now: 1 as ShardTime, last: 1 as Sequence };
+
 /** An engine without any store. */
 export function createCacheEngine(options: CacheEngineOptions = {}): CacheEngine {
   const limits = { ...defaultCacheLimits, ...options.limits };
@@ -42,7 +45,6 @@ export function createCacheEngine(options: CacheEngineOptions = {}): CacheEngine
   const past = new PastCounts();
   /** The items of split and merged stores that have yet to move, oldest first. */
   const waiting: WaitingItems[] = [];
-  let allowance = 1;
   let empty: ShardStore | undefined;
   const open = (shard: ShardId): CacheShardStore => {
     assert(!stores.has(shard), () => `shard ${shard} has no store yet`);
@@ -88,12 +90,23 @@ export function createCacheEngine(options: CacheEngineOptions = {}): CacheEngine
     reads: memory.reads,
     readNothing(request) {
       empty ??= emptyStore(options);
-      return empty.evaluate(
-        { ...request, namespace: "" },
-        { now: 1 as ShardTime, last: 1 as Sequence },
-      );
+      return empty.evaluate({ ...request, namespace: "" }, afterConfig);
     },
     past: () => past.all(),
+    ...memoryControls(memory, stores),
+    tidy() {
+      const [oldest] = waiting;
+      if (oldest === undefined) return memory.tidy();
+      if (oldest.moveSome(movedPerStep)) waiting.shift();
+      return true;
+    },
+  };
+}
+
+/** The part of the engine that measures and divides the node's memory. */
+function memoryControls(memory: NodeMemory, stores: Stores) {
+  let allowance = 1;
+  return {
     bytesUsed: () => memory.bytes,
     bytesHeld: () => memory.heldBytes,
     segmentsHeld: () => memory.segments.count - 1,
@@ -116,13 +129,7 @@ export function createCacheEngine(options: CacheEngineOptions = {}): CacheEngine
       });
       return allowance;
     },
-    tidy() {
-      const [oldest] = waiting;
-      if (oldest === undefined) return memory.tidy();
-      if (oldest.moveSome(movedPerStep)) waiting.shift();
-      return true;
-    },
-  };
+  } satisfies Partial<CacheEngine>;
 }
 
 /** A store that is no shard of the node. Its only namespace has the empty name. */

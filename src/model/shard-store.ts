@@ -430,8 +430,8 @@ export type ShardStore = {
   chargeTo(accounts: readonly RoomAccount[]): void;
   usage(): ShardUsage;
   /**
-   * Before cluster version 4: limits {@link evaluate} and {@link overflow} to this part of the shares,
-   * above 0 and at most 1, because the node of some copy is short of memory.
+   * Before cluster version 4: limits {@link evaluate} and {@link overflow} to this part of the
+   * shares, above 0 and at most 1, because the node of some copy is short of memory.
    */
   allow(part: number): void;
   /** Checks every internal invariant. @throws {AssertionError} naming the broken one */
@@ -506,7 +506,9 @@ export type CacheEngine = {
    */
   reassign(change: () => void, areCopiesAwaited: boolean): boolean;
   endOverdrafts(): void;
-  /** How far the fullest namespace of the primaries here is filled with unevictable items, 0 to 1. */
+  /**
+   * How far the fullest namespace of the primaries here is filled with unevictable items, 0 to 1.
+   */
   unevictableRatio(): number;
   /** Sets the namespaces that share the nodes' free memory, with their `max_bytes_pct`. */
   setPool(weights: ReadonlyMap<NamespaceId, number>): void;
@@ -517,8 +519,8 @@ export type CacheEngine = {
    */
   capacity(passedMs: number, memoryBytes: number): number;
   /**
-   * Before cluster version 4: the part of their shares that the shards here may fill so that all fit into memory: 1 unless
-   * memory is short. Call it a few times a second.
+   * Before cluster version 4: the part of their shares that the shards here may fill so that all
+   * fit into memory: 1 unless memory is short. Call it a few times a second.
    * @param isRoomAwaited whether a copy did not fit and will be tried again
    */
   allowance(isRoomAwaited: boolean): number;

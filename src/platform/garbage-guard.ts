@@ -3,7 +3,7 @@
 
 import { getHeapStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
-import { watchLargeBuffers } from "../base/large-buffers.js";
+import { reuseLargeBuffers } from "../base/large-buffers.js";
 
 const mib = 1024 * 1024;
 /** What a process usually has besides its items. Below this, a pause is not worth it. */
@@ -15,7 +15,7 @@ const garbageBytes = 40 * mib;
 export function guardAgainstGarbage(memoryBytes: number): void {
   let least = Number.POSITIVE_INFINITY;
   let collect: (() => void) | undefined;
-  watchLargeBuffers(() => {
+  const onTake = (): void => {
     const external = getHeapStatistics().external_memory;
     least = Math.min(least, external);
     if (external - least < garbageBytes) return;
@@ -24,7 +24,8 @@ export function guardAgainstGarbage(memoryBytes: number): void {
     collect();
     // The buffers are freed in the background, so the next call finds the new minimum.
     least = Number.POSITIVE_INFINITY;
-  });
+  };
+  reuseLargeBuffers({ keep: (buffer) => new WeakRef(buffer), onTake });
 }
 
 function collector(): () => void {

@@ -38,7 +38,7 @@ export const metricHelp: Readonly<Record<string, string>> = {
   holdfast_memory_allowance:
     "Fraction of its reservations and replicas that the node has memory for; 1 when healthy.",
   holdfast_unevictable_ratio:
-    "Unevictable data of the fullest namespace on the node, as a fraction of its limit. At 1, writes are rejected.",
+    "Unevictable data of the fullest namespace on the node, as a fraction of its limit.",
   holdfast_memory_bytes: "Bytes that this node may use for items (--memory).",
   holdfast_namespace_budget_bytes: "The share of max_bytes available to this node's replicas.",
   holdfast_origin_changes_total: "Changed rows in mapped tables that this worker has read.",

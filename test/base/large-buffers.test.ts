@@ -1,6 +1,10 @@
 // Buffers for large values are reused, and never by two users at once.
 import { expect, it } from "vitest";
-import { giveLargeBuffer, takeLargeBuffer } from "../../src/base/large-buffers.js";
+import {
+  giveLargeBuffer,
+  reuseLargeBuffers,
+  takeLargeBuffer,
+} from "../../src/base/large-buffers.js";
 
 const mib = 1024 ** 2;
 
@@ -11,6 +15,7 @@ it.each([1, mib + 1, 3_000_000, 8 * mib + 70_000, 17 * mib])("has room for %i by
 });
 
 it("hands a returned buffer out once, for any value of about its size", () => {
+  reuseLargeBuffers({ keep: (buffer) => new WeakRef(buffer), onTake: () => undefined });
   const first = takeLargeBuffer(8 * mib + 100);
   giveLargeBuffer(first);
   expect(takeLargeBuffer(2 * mib) === first).toBe(false);

@@ -1,5 +1,6 @@
-// `npm run bench:large`: one node with 50 million small items, started as `cachectl size` says. It is
-// filled, evicts, restarts, and fills a new replica. Needs 11 GB; `--quick` uses 3 million items.
+// `npm run bench:large`: one node with 50 million small items, started as `cachectl size` says. It
+// is filled, evicts, restarts, and fills a new replica. Needs 11 GB; `--quick` uses 3 million
+// items.
 
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
@@ -17,7 +18,8 @@ import { quantile, rounded } from "../support/samples.js";
 
 const mib = 1024 ** 2;
 const [keyBytes, valueBytes] = [12, 20];
-const set = `*3\r\n$3\r\nSET\r\n$${keyBytes}\r\n${"0".repeat(keyBytes)}\r\n$${valueBytes}\r\n${"v".repeat(valueBytes)}\r\n`;
+const bulk = (text: string): string => `$${text.length}\r\n${text}\r\n`;
+const set = `*3\r\n${["SET", "0".repeat(keyBytes), "v".repeat(valueBytes)].map(bulk).join("")}`;
 const keyEnd = set.indexOf("0".repeat(keyBytes)) + keyBytes;
 const okBytes = "+OK\r\n".length;
 /** Sets in one pipeline: while filling, and while latency is measured. */

@@ -94,6 +94,16 @@ it("creates no namespace for reads, and lets them see the first write", async ()
   expect(await blocked).toEqual([["s", [["1-1", ["a", "b"]]]]]);
 });
 
+it("delivers from a stream that fills its database alone", async () => {
+  const redis = await database(26, { eviction: "none", max_bytes: "64kb" });
+  await redis.xgroup("CREATE", "s", "g", "0", "MKSTREAM");
+  const adds = Array.from({ length: 200 }, () => ["xadd", "s", "*", "body", "x".repeat(500)]);
+  const stored = (await redis.pipeline(adds).exec())?.filter(([error]) => error === null).length;
+  expect(stored).toBeLessThan(130);
+  await redis.xreadgroup("GROUP", "g", "c", "STREAMS", "s", ">");
+  expect((await redis.xpending("s", "g"))[0]).toBe(stored);
+});
+
 it("lets consumers work in a full database, and rejects producers", async () => {
   const redis = await database(25, { one_slot: "true", eviction: "none", max_items: "3" });
   await redis

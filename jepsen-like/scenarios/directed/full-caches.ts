@@ -22,7 +22,9 @@ type Batch = {
   readonly ttlMs?: number;
 };
 
-/** Writes values, eight at a time, and never lets a node fill up. Returns the keys that were stored. */
+/**
+ * Writes values, eight at a time, and never lets a node fill up. Returns the keys that were stored.
+ */
 function tryToWrite(stage: Stage, { namespace, count, ttlMs, ...batch }: Batch): string[] {
   const { shards = stage.cluster.control.newest.shards.map(({ id }) => id) } = batch;
   const stored: string[] = [];
@@ -127,7 +129,8 @@ const unheardGrant: Directed = {
     // Its reports still name the grant from before.
     for (let round = 0; round < 2; round++) {
       write(stage, { namespace: "pages", count: perMib, shards: [shardLedBy(stage, busy)] });
-      if (round === 0) write(stage, { namespace: "pages", count: 2, shards: [shardLedBy(stage, deaf)] });
+      if (round === 0)
+        write(stage, { namespace: "pages", count: 2, shards: [shardLedBy(stage, deaf)] });
     }
     write(stage, { namespace: "pages", count: 16, shards: [shardLedBy(stage, deaf)] });
     stage.runFor(100);

@@ -40,6 +40,7 @@ import type { ImportGate } from "../../service/import/import-gate.js";
 import type { OneSlots } from "../../service/one-slots.js";
 import type { ReadYourWrites } from "../../service/read-your-writes.js";
 import type { Caller, RequestQueue } from "../../service/request-context.js";
+import { readUnusedDatabase, type UnusedDatabaseParts } from "./database/unused-database.js";
 import type { Databases } from "./databases.js";
 import { readLong } from "./long-reads.js";
 import { allOf, andThen, type MaybeAsync } from "./maybe-async.js";
@@ -49,7 +50,6 @@ import type { Notifications } from "./push/notifications.js";
 import { knowsOwnChanges, type Tracker, type Tracking } from "./push/tracking.js";
 import { relayStep } from "./relayed-steps.js";
 import { commandsOfShare, encodedBytes, joinShares, type Share, sharesOf } from "./spread.js";
-import { readUnusedDatabase, type UnusedDatabaseParts } from "./unused-database.js";
 
 /** The parts of a client that matter here. */
 export type DataClient = {

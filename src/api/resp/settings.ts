@@ -7,8 +7,8 @@ import { settingOfLetters, shownLetters } from "../../redis/key-events.js";
 import { bytesOf, CommandError } from "../../redis/types/args.js";
 import type { ErrorReply } from "../../resp/reply.js";
 import { errorOf } from "./data.js";
+import { chosenPolicy, redisPolicyOf } from "./database/eviction-setting.js";
 import type { Databases } from "./databases.js";
-import { chosenPolicy, redisPolicyOf } from "./eviction-setting.js";
 
 const inNamespaces = "memory limits are per namespace; see cachectl namespace set";
 const inNodes =

@@ -100,10 +100,14 @@ function keepLimits(writer: Holder, demand: Demand, choice: Choice): Shortage | 
   return victims.areNearlyEnough ? undefined : "later";
 }
 
+/** By how much a write that helps to empty a namespace may exceed this limit. */
+export function marginBytesOf(limit: number): number {
+  return Math.max(margin.bytes, limit * margin.part);
+}
+
 function isWithinMargin({ budget }: Namespace, { bytes, items }: Lack): boolean {
-  const bytesMax = Math.max(margin.bytes, budget.bytesMax * margin.part);
   const itemsMax = Math.max(margin.items, budget.itemsMax * margin.part);
-  return bytes <= bytesMax && items <= itemsMax;
+  return bytes <= marginBytesOf(budget.bytesMax) && items <= itemsMax;
 }
 
 /** Whether the budget's only item is written. It may exceed this node's part of the budget. */

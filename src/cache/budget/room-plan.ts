@@ -158,7 +158,9 @@ function admit({ capacity, replicas, bytesHere }: RoomBasis) {
   return { counted, paused, pinnedNeeded };
 }
 
-/** What is here beyond the reports and the grants: evictions that have yet to arrive, for example. */
+/**
+ * What is here beyond the reports and the grants: evictions that have yet to arrive, for example.
+ */
 function unexplainedBytes(basis: RoomBasis, counted: readonly PlannedReplica[]): number {
   const beyond = new Map<NodeId | undefined, number>();
   for (const { primary, usage, bytesHere } of counted) {

@@ -19,10 +19,15 @@ export class LfuOrder implements PolicyOrder {
   readonly #items: ItemAccess;
   /** Priorities form a ring of lists. An item's mark is the index of its list. */
   readonly #lists: (HandleList | undefined)[];
-  /** The number of lists − 1. It is also the highest frequency, which limits how long an unused item stays. */
+  /**
+   * The number of lists − 1. It is also the highest frequency, which limits how long an unused item
+   * stays.
+   */
   readonly #ringMask: number;
   #size = 0;
-  /** Invariant: age ≤ every priority < age + the highest frequency. Stored as an index on the ring. */
+  /**
+   * Invariant: age ≤ every priority < age + the highest frequency. Stored as an index on the ring.
+   */
   #age = 0;
   /** Evictions since the age last rose. */
   #left = 0;

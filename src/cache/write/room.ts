@@ -4,7 +4,13 @@ import { needsVersion, spokenVersions } from "../../model/cluster-version.js";
 import { type EvictRecord, hasKeptFields, rareFields } from "../../model/data-record.js";
 import type { Sequence } from "../../model/ids.js";
 import type { Evaluation, Eviction } from "../../model/shard-store.js";
-import { type Demand, evictionsFor, noItems, type Shortage } from "../budget/budget.js";
+import {
+  type Demand,
+  evictionsFor,
+  marginBytesOf,
+  noItems,
+  type Shortage,
+} from "../budget/budget.js";
 import { type Amount, nothing } from "../budget/shared-budget.js";
 import { type Handle, none } from "../eviction/item-access.js";
 import { footprintOf } from "../footprint.js";
@@ -57,7 +63,7 @@ export function roomFor(
     const isPaged = paged !== undefined;
     const isBounded = !isPaged || grown > 0;
     const refusal =
-      tooNew(state, item) ?? (isBounded ? tooLarge(namespace, bytes, isPaged) : undefined);
+      tooNew(state, item) ?? (isBounded ? tooLarge(decision, bytes, isPaged) : undefined);
     if (refusal !== undefined) return refusal;
     written += bytes - (paged?.footprint ?? 0);
     stored += bytes;
@@ -91,19 +97,24 @@ export function roomFor(
   // Logs nothing that this node could not apply. Copies that cannot follow are left behind.
   const version = (last + evictions.length + 1) as Sequence;
   if (!state.memory.keepRoomForAll(pages.length === 0 ? items : [...items, ...pages], version)) {
-    const text = "the node is out of memory; add memory or nodes, or lower max_bytes";
-    // With grants the pool pays, as for any lack of room. Many writes may wait, and each needs memory.
-    const own = state.accounts.at(-1);
-    const payer = own ?? (namespace.evicts ? namespace.budget : undefined);
-    if (payer) payer.shortBy = Math.max(payer.shortBy + written, shortByItems * written);
-    if (!namespace.evicts) return { ...refuse("OUT_OF_MEMORY", text), isEarly: own !== undefined };
-    return wait(state, namespace, nothing, text);
+    return outOfMemory(namespace, written);
   }
   const { wanted } = namespace.budget;
   if (growth.bytes >= wanted.bytes && growth.items >= wanted.items)
     namespace.budget.wanted = nothing;
   decision.elsewhere = elsewhere;
   return evictions;
+}
+
+/** The refusal of a write whose bytes cannot be allocated although they fit all limits. */
+function outOfMemory(namespace: Namespace, written: number): Refusal {
+  const text = "the node is out of memory; add memory or nodes, or lower max_bytes";
+  // With grants the pool pays. Many writes may wait, and each needs memory.
+  const own = namespace.host.accounts.at(-1);
+  const payer = own ?? (namespace.evicts ? namespace.budget : undefined);
+  if (payer) payer.shortBy = Math.max(payer.shortBy + written, shortByItems * written);
+  if (!namespace.evicts) return { ...refuse("OUT_OF_MEMORY", text), isEarly: own !== undefined };
+  return wait(namespace.host, namespace, nothing, text);
 }
 
 function refusalFor(shortage: Shortage, namespace: Namespace, growth: Amount): Refusal {
@@ -138,9 +149,12 @@ function tooNew({ rules }: ShardState, item: NewItem["item"]): Refusal | undefin
 }
 
 /** @param isPaged whether `max_item_bytes` does not apply, since no change writes all of it */
-function tooLarge(namespace: Namespace, bytes: number, isPaged: boolean): Refusal | undefined {
+function tooLarge(decision: Decision, bytes: number, isPaged: boolean): Refusal | undefined {
+  const { namespace, mayExceedLimit } = decision;
   const most = namespace.itemBytesMax(isPaged);
-  if (bytes > most.bytes) {
+  // One stream may be all that a full namespace holds.
+  const hasMargin = mayExceedLimit && namespace.mayRefuse && most.limit === "max_bytes";
+  if (bytes > most.bytes + (hasMargin ? marginBytesOf(most.bytes) : 0)) {
     const text = `the item's footprint of ${bytes} bytes exceeds ${most.limit}`;
     return refuse("ITEM_TOO_LARGE", `${text}, ${most.bytes} bytes`);
   }

@@ -1,4 +1,5 @@
-// Checks that a single-slot namespace fits one node. The sum over all nodes says nothing about that.
+// Checks that a single-slot namespace fits one node. The sum over all nodes says nothing about
+// that.
 
 import { grantsSince } from "../../model/memory/room.js";
 import type { NamespaceConfig } from "../../model/namespace-config.js";

@@ -64,7 +64,9 @@ export class MemoryDriver {
     this.#capacity = engine.capacity(0, memoryBytes);
   }
 
-  /** Call it when the replicas here have followed a change of the control state, or were restored. */
+  /**
+   * Call it when the replicas here have followed a change of the control state, or were restored.
+   */
   configure(state: ControlState, isRestored = false): void {
     const before = this.#state;
     this.#state = state;

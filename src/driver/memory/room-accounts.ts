@@ -1,5 +1,6 @@
-// The primaries' side of memory grants (PROTOCOL §C2): one account for each node that holds a replica
-// of a shard led here. Reports their use to those nodes, and applies the grants that come back.
+// The primaries' side of memory grants (PROTOCOL §C2): one account for each node that holds a
+// replica of a shard led here. Reports their use to those nodes, and applies the grants that come
+// back.
 
 import { type Instant, longAgo } from "../../base/time.js";
 import type { NodeId, ShardId } from "../../model/ids.js";

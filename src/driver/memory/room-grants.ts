@@ -1,5 +1,5 @@
-// A node's side of memory grants (PROTOCOL §C2). It keeps the primaries' last reports and what it has
-// promised them, and answers with the result of cache/budget/room-plan.ts.
+// A node's side of memory grants (PROTOCOL §C2). It keeps the primaries' last reports and what it
+// has promised them, and answers with the result of cache/budget/room-plan.ts.
 
 import { type Instant, longAgo } from "../../base/time.js";
 import { type PlannedReplica, planRoom, type RoomPlan } from "../../cache/budget/room-plan.js";
@@ -10,7 +10,9 @@ import { type Grant, type Report, repeatMs, silentMs } from "./messages.js";
 
 /** Milliseconds for which a primary counts as evicting. */
 const evictingMs = 1000;
-/** A limit that moves by less than this part of the memory, or a quarter of its room, is not news. */
+/**
+ * A limit that moves by less than this part of the memory, or a quarter of its room, is not news.
+ */
 const toldPart = 1 / 1024;
 
 /** What is here, as far as this node knows by itself. */

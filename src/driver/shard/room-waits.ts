@@ -10,7 +10,9 @@ import type { ShardCall } from "./shard-call.js";
 /** How many try again at once. If memory is short, each attempt may be in vain. */
 const retriesMax = 256;
 
-/** Milliseconds that a write waits for dead items. There may be none, but ever new invalidations. */
+/**
+ * Milliseconds that a write waits for dead items. There may be none, but ever new invalidations.
+ */
 const reclaimMs = 1000;
 
 type Waiting = {

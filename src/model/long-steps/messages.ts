@@ -42,7 +42,9 @@ const fetch = union({
   keys: struct({ cursor: counter(), looks: counter(), pattern: bytes }),
 });
 export type Fetch = ValueOf<typeof fetch>;
-/** The thread needs the first. The others are read-ahead, and only some of them may get a response. */
+/**
+ * The thread needs the first. The others are read-ahead, and only some of them may get a response.
+ */
 export const fetchRequest = message(list(fetch));
 
 const error = struct({ code: errorCode, message: text() });

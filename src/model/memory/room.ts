@@ -42,7 +42,9 @@ export const roomTerms = struct({
   pinnedLimit: signed,
   /** The largest write for which evictions could make room. */
   largestWrite: counter(),
-  /** A write of at least this size evicts if it lacks room. A smaller one waits for the next grant. */
+  /**
+   * A write of at least this size evicts if it lacks room. A smaller one waits for the next grant.
+   */
   evictsFrom: counter(),
   /** Whether all writes do, and a debt must be paid. */
   isFull: flag,

@@ -1,5 +1,5 @@
-// Checks before a drain that the remaining nodes can hold what cannot be evicted. Only the primaries
-// know how much that is, so the control plane cannot decide it.
+// Checks before a drain that the remaining nodes can hold what cannot be evicted. Only the
+// primaries know how much that is, so the control plane cannot decide it.
 
 import { list, message } from "../../base/shape.js";
 import { after } from "../../base/time.js";
@@ -88,7 +88,8 @@ function refusalOf(
     const largest = withReserve(Math.max(0, ...sizes), 1);
     const hosts = memory.filter((bytes) => bytes >= largest).length;
     if (usable >= withReserve(total, site.copies) && hosts >= site.copies) continue;
-    const need = `${site.copies} replicas of ${Math.round(total / 2 ** 20)}mb that cannot be evicted`;
+    const size = `${Math.round(total / 2 ** 20)}mb`;
+    const need = `${site.copies} replicas of ${size} that cannot be evicted`;
     const advice = "add a node first, or delete data";
     return new CacheError(
       "BUDGET_EXCEEDED",

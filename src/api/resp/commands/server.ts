@@ -19,7 +19,7 @@ import { errorReply, ok, type Reply } from "../../../resp/reply.js";
 import { cursorAt } from "../../../service/key-scan.js";
 import { type Client, type Command, clientCommands, isClientCommand } from "../client.js";
 import { errorOf } from "../data.js";
-import { redisPolicyOf } from "../eviction-setting.js";
+import { redisPolicyOf } from "../database/eviction-setting.js";
 import { everyKeyOf } from "../keyspace.js";
 
 const none = emptyBytes;

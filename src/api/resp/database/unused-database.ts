@@ -1,15 +1,15 @@
 // Answers reads in a Redis database that has no namespace yet. Only a write creates one.
 
 import { setTimeout } from "node:timers";
-import { replyTo, replyToRead } from "../../driver/shard/replies.js";
-import type { Respond } from "../../driver/shard/shard-call.js";
-import { CacheError } from "../../model/cache-error.js";
-import type { GetRequest, StepRequest } from "../../model/data-request.js";
-import type { NodeId, ShardTime } from "../../model/ids.js";
-import { noSequence } from "../../model/sequence.js";
-import type { ShardMap } from "../../model/shard-map.js";
-import { type CacheEngine, ReadResult } from "../../model/shard-store.js";
-import { slotOf } from "../../model/slot.js";
+import { replyTo, replyToRead } from "../../../driver/shard/replies.js";
+import type { Respond } from "../../../driver/shard/shard-call.js";
+import { CacheError } from "../../../model/cache-error.js";
+import type { GetRequest, StepRequest } from "../../../model/data-request.js";
+import type { NodeId, ShardTime } from "../../../model/ids.js";
+import { noSequence } from "../../../model/sequence.js";
+import type { ShardMap } from "../../../model/shard-map.js";
+import { type CacheEngine, ReadResult } from "../../../model/shard-store.js";
+import { slotOf } from "../../../model/slot.js";
 
 /** Milliseconds after which a blocked reader checks again whether the database exists. */
 const pollMs = 50;

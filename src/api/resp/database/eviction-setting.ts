@@ -1,6 +1,6 @@
 // `maxmemory-policy`: the eviction policy of the selected database, under Redis' names.
 
-import type { EvictionPolicy, NamespaceConfig } from "../../model/namespace-config.js";
+import type { EvictionPolicy, NamespaceConfig } from "../../../model/namespace-config.js";
 
 /** Policies that do not exist here become the nearest one that evicts the same kinds of keys. */
 const policies: ReadonlyMap<string, EvictionPolicy> = new Map([
@@ -32,7 +32,7 @@ export function chosenPolicy(
   }
   if (value.toLowerCase() === redisPolicyOf(config)) return { policy: config.eviction };
   if (!mustNeverEvict(config)) return { policy };
-  const why = `namespace ${name} is set up for queues, locks or durable data, which eviction would lose`;
+  const why = `namespace ${name} is for queues, locks or durable data, which must not be evicted`;
   return { problem: `${why}; use cachectl namespace set` };
 }
 
