@@ -1,5 +1,5 @@
 // Compares and copies byte ranges in place, four bytes at a time. For a short range, creating a
-// subarray costs more than the copy. Hot path: bench:resp.
+// subarray costs more than the copy. Hot path: bench:mix.
 
 /** Up to this many bytes, a loop copies faster than the platform. */
 const shortMax = 320;

@@ -1,6 +1,6 @@
 // The store's fast path for plain gets and sets. It reads key and value in place and allocates only
 // when it evicts. Each function matches the general path or declines; the fuzzer compares the two.
-// Hot path: bench:resp.
+// Hot path: bench:mix.
 
 import type { Sequence } from "../model/ids.js";
 import { limits } from "../model/limits.js";

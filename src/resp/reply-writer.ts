@@ -1,4 +1,4 @@
-// Encodes RESP2 and RESP3 replies. Hot path: bench:resp.
+// Encodes RESP2 and RESP3 replies. Hot path: bench:mix.
 
 import { copyBytes } from "../base/byte-pool.js";
 import { copyRange, emptyView, viewOf } from "../base/byte-ranges.js";

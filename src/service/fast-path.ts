@@ -1,6 +1,6 @@
 // Serves a listener's batch of plain gets and sets on local primaries. The clock is read once
 // before the batch, and the lease is checked once after it. Declined requests go to `execute`.
-// Hot path: bench:resp.
+// Hot path: bench:mix.
 
 import { after, type Instant, longAgo } from "../base/time.js";
 import { type NamespaceRecord, readModeOf } from "../control/state/control-state.js";

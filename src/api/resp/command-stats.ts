@@ -1,5 +1,5 @@
 // Per-command call counts and latency for INFO, and the slow log for SLOWLOG. A command is timed
-// from its start on this node until its reply is available there. Hot path: bench:resp.
+// from its start on this node until its reply is available there. Hot path: bench:mix.
 
 import type { Described } from "../../redis/commands/command.js";
 import { type Args, bytesOf, textOf } from "../../redis/types/args.js";

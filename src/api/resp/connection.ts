@@ -1,5 +1,5 @@
 // One Redis client connection: parses requests, runs them in order and writes the replies in order.
-// Replies produced in one event loop iteration are sent together. Hot path: bench:resp.
+// Replies produced in one event loop iteration are sent together. Hot path: bench:mix.
 
 import { utf8 } from "../../base/bytes.js";
 import type { Action, NamespaceView } from "../../model/access.js";

@@ -1,5 +1,5 @@
 // Fast path for GET and simple SET on keys whose primary is this node. Consecutive commands are
-// served as one batch, directly from the request bytes. Hot path: bench:resp.
+// served as one batch, directly from the request bytes. Hot path: bench:mix.
 
 import { lapsed, lapsedRead } from "../../driver/shard/refusals.js";
 import { announcesCommands } from "../../redis/key-events.js";

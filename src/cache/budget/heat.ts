@@ -1,5 +1,5 @@
 // Estimates how many bytes of each namespace and shard were read recently. Items have no time of
-// last use, so one is kept for a sample in which large items are likelier. Hot path: bench:resp.
+// last use, so one is kept for a sample in which large items are likelier. Hot path: bench:mix.
 
 /** The number of items in the sample of a full node. */
 const sampleSize = 1024;

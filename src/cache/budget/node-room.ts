@@ -1,5 +1,5 @@
 // Makes a write fit the room that the nodes of its shard have granted, and evicts what a full node
-// asks for (PROTOCOL §C2). Hot path: bench:resp.
+// asks for (PROTOCOL §C2). Hot path: bench:mix.
 
 import type { ShardTime } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";

@@ -1,5 +1,5 @@
 // A sample of the reads that this node has answered lately. It goes to the shards' other replicas,
-// so that any of them knows which items are hot. Hot path: bench:resp.
+// so that any of them knows which items are hot. Hot path: bench:mix.
 
 import type { ShardId } from "../../model/ids.js";
 import { largeItemBytes } from "../../model/statistics/item-sample.js";

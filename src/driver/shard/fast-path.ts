@@ -1,5 +1,5 @@
 // A shard's fast path for plain gets and sets. One number encodes whether the shard serves and at
-// which epoch. The caller checks the node's lease after its batch. Hot path: bench:resp.
+// which epoch. The caller checks the node's lease after its batch. Hot path: bench:mix.
 
 import type { Instant } from "../../base/time.js";
 import type { Listable } from "../../base/work-list.js";
