@@ -36,7 +36,7 @@ const small = (kind: string, n: number): string => `${kind}:${scatter(n, smallCo
 const field = (n: number): string => `field${scatter(n + 1, smallSize)}`;
 const member = (n: number): string => `member:${scatter(n, largeSize)}`;
 
-export const strings: Fixture = () => sequence(keyCount, (at) => ["SET", `string:${at}`, text]);
+const strings: Fixture = () => sequence(keyCount, (at) => ["SET", `string:${at}`, text]);
 const largeStrings: Fixture = () => sequence(100, (at) => ["SET", `large:${at}`, largeText]);
 
 function smallCollections(verb: string, kind: string, element: (at: number) => Command): Fixture {
@@ -52,7 +52,7 @@ function largeCollection(head: Command, size: number, element: (at: number) => C
     ]);
 }
 
-export const hashes = smallCollections("HSET", "hash", (at) => [`field${at}`, 1e15 + at]);
+const hashes = smallCollections("HSET", "hash", (at) => [`field${at}`, 1e15 + at]);
 const sets = smallCollections("SADD", "set", (at) => [`field${at}`]);
 const lists = smallCollections("RPUSH", "list", (at) => [`field${at}`]);
 const windows = smallCollections("ZADD", "window", (at) => [at, `field${at}`]);
