@@ -34,7 +34,7 @@ import {
   forwardFormatOf,
   forwardFormats,
 } from "./forward.js";
-import { batchedBytesMax, ForwardBatches, forwardBatchesSince } from "./forward-batches.js";
+import { ForwardBatches, forwardBatchesSince, mayBatch } from "./forward-batches.js";
 import { giveBack, type HeldLease } from "./give-back.js";
 import { LoadRates } from "./load-rates.js";
 import { NearbyReads } from "./nearby-reads.js";
@@ -42,6 +42,7 @@ import { NewNamespaces } from "./new-namespaces.js";
 import { Parking } from "./parking.js";
 import { RememberedReads } from "./remembered-reads.js";
 import {
+  asOf,
   type ExecuteOptions,
   extendDeadlines,
   longDeadlineOf,
@@ -679,20 +680,6 @@ export class CacheService {
     const shard = shardOf(map, request);
     return shard === undefined ? undefined : shardRecordView(map, shard);
   }
-}
-
-/** Whether a forward needs no deadline, trace or late response of its own. */
-function mayBatch({ request, options, isLong }: RequestContext): boolean {
-  if (isLong || options.trace !== undefined || request.kind === "load") return false;
-  return waitMsOf(request) === 0 && valueBytesOf(request) <= batchedBytesMax;
-}
-
-/** The request with what is left of its wait. */
-function asOf(request: DataRequest, begun: Instant, now: Instant): DataRequest {
-  if (request.kind !== "step" || !request.waitMs || now === begun) return request;
-  const passed = Math.floor(now - begun);
-  const waitMs = Math.max(1, request.waitMs - passed);
-  return { ...request, waitMs, waitedMs: (request.waitedMs ?? 0) + passed };
 }
 
 /** The stamp of the load lease in an answer. */

@@ -6,15 +6,22 @@
 import { DecodeError, Reader, Writer } from "../base/binary.js";
 import { after, type Instant } from "../base/time.js";
 import type { CallOutcome } from "../driver/peer-calls.js";
-import { type DataReply, type DataRequest, dataRequest } from "../model/data-request.js";
+import {
+  type DataReply,
+  type DataRequest,
+  dataRequest,
+  valueBytesOf,
+  waitMsOf,
+} from "../model/data-request.js";
 import type { NodeId } from "../model/ids.js";
 import { limits } from "../model/limits.js";
 import type { DataNode } from "./data-node.js";
 import { type ForwardAnswer, forwardAnswerShape } from "./forward.js";
+import type { RequestContext } from "./request-context.js";
 
 export const forwardBatchesSince = 4;
 /** A request with more bytes of values is sent alone. */
-export const batchedBytesMax = 16 * 1024;
+const batchedBytesMax = 16 * 1024;
 const requestsMax = 256;
 /** Bytes after which a batch, or a part of its response, is sent. */
 const messageBytes = 128 * 1024;
@@ -39,6 +46,12 @@ type Batch<Sent> = {
 };
 
 type Part = readonly { readonly at: number; readonly answer: ForwardAnswer }[];
+
+/** Whether a forward needs no deadline, trace or late response of its own. */
+export function mayBatch({ request, options, isLong }: RequestContext): boolean {
+  if (isLong || options.trace !== undefined || request.kind === "load") return false;
+  return waitMsOf(request) === 0 && valueBytesOf(request) <= batchedBytesMax;
+}
 
 /** @template Sent what the caller knows a request by */
 export class ForwardBatches<Sent> {

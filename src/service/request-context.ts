@@ -151,6 +151,14 @@ function ownerWaitMs(
   return Math.min(most, mayForward ? left : left * forwardedWaitShare);
 }
 
+/** The request with what is left of its wait. */
+export function asOf(request: DataRequest, begun: Instant, now: Instant): DataRequest {
+  if (request.kind !== "step" || !request.waitMs || now === begun) return request;
+  const passed = Math.floor(now - begun);
+  const waitMs = Math.max(1, request.waitMs - passed);
+  return { ...request, waitMs, waitedMs: (request.waitedMs ?? 0) + passed };
+}
+
 /** The deadline of a request if it is a long operation or waits for one. */
 export function longDeadlineOf({ options, begun }: RequestContext): Instant | undefined {
   if (options.mayTakeLong !== true) return undefined;
@@ -167,7 +175,7 @@ export function extendDeadlines(context: RequestContext): boolean {
   return true;
 }
 
-/** The requests that are at other nodes. A Set would keep finished ones alive; see architecture.md. */
+/** The requests that are at other nodes. A Set would keep finished ones alive for long. */
 export class RunningForwards {
   readonly #all: RequestContext[] = [];
 

@@ -39,7 +39,10 @@ describe("a script", () => {
     const text = `
       local function counter(n) return function() n = n + 1 return n end end
       local all = {}
-      for i = 1, 3 do local own = 10 * i all[i] = counter(own) all[i + 3] = function() return own end end
+      for i = 1, 3 do
+        local own = 10 * i
+        all[i], all[i + 3] = counter(own), function() return own end
+      end
       pcall(function() local kept = 7 all[7] = function() return kept end error("x") end)
       local function fill(...) local a, b, c, d, e = ... return select("#", a, b, c, d, e), e end
       local count, missing = fill(math.max(1, 2), string.byte("abc", 1, 2))

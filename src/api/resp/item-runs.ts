@@ -61,7 +61,7 @@ export class ItemRuns {
   readonly #busy = new BusySlots();
   /** Commands for other nodes that begin when reading pauses, so that they can travel together. */
   #gathered: Map<Slot, Pipelined[]> | undefined;
-  /** Consecutive writes to collections of one local slot, which become one step, and their bytes. */
+  /** Consecutive writes to one local slot that become one step, and their bytes. */
   #joined: Pipelined[] | undefined;
   #joinedBytes = 0;
   /** The slot of the last command, and how many commands before it had the same one. */

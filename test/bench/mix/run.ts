@@ -85,7 +85,7 @@ class Mix {
     });
   }
 
-  /** Starts the servers, if one of the workloads is wanted. Beside a cluster, each has a replica. */
+  /** Starts the servers if a workload is wanted. Beside a cluster, each has a replica. */
   async #on(
     nodes: number,
     names: readonly string[],
