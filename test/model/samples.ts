@@ -165,6 +165,14 @@ export function anyRecord(): fc.Arbitrary<DataRecord> {
     }),
     fc.record({ kind: kind("flush") }),
     fc.record({
+      kind: kind("link"),
+      name: tag(),
+      soft: fc.boolean(),
+      keys: fc.array(key(), { maxLength: 3 }),
+      tags: fc.array(tag(), { maxLength: 3 }),
+      retainedBytes: count(),
+    }),
+    fc.record({
       kind: kind("clean"),
       namespace: namespace(),
       items: fc.array(fc.record({ key: key(), version: stamp() }), { maxLength: 4 }),

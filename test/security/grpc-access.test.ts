@@ -55,6 +55,7 @@ const doors: Readonly<Record<string, readonly string[]>> = {
     ...["GetStatus", "ListNodes", "ListShards", "PlanRebalance", "ListOperations", "ListLosses"],
     ...["RaftStatus", "GetCluster", "ListNamespaces", "ListHotKeys", "ListRegions"],
     "OriginService/ListWorkers",
+    "InvalidationService/ListLinks",
   ],
   "read items, follow invalidations": [
     "CacheService/Get",

@@ -155,7 +155,7 @@ export class LoadOperation<Value> implements Operation<Claim<Value>> {
 }
 
 /** A hit without a lease. */
-export const hit = { status: "HIT", value: undefined, token: undefined, loadStamp: 0 } as const;
+const hit = { status: "HIT", value: undefined, token: undefined, loadStamp: 0 } as const;
 
 /** The status of a claim with an unreadable value. A stale one is being loaded elsewhere. */
 function insteadOf(

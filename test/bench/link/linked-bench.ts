@@ -11,7 +11,7 @@ import { stringify } from "yaml";
 import { LinkProxy } from "../../../jepsen-like/world/live/link-proxy.js";
 import { text } from "../../../src/sdk/index.js";
 import { OwnPostgres } from "../../origin/own-postgres.js";
-import { BenchCluster } from "../../support/cluster.js";
+import { BenchCluster, patiently } from "../../support/cluster.js";
 import { mainModuleOf } from "../../support/node-program.js";
 
 export type Region = {
@@ -33,11 +33,11 @@ export function itemsOf({ client }: BenchCluster, namespace: "pages" | "rows") {
 }
 
 /** @param isLinked false = the cluster to compare with */
-async function startCluster(basePort: number, isLinked: boolean): Promise<BenchCluster> {
-  const cluster = await BenchCluster.start({ nodes: 3, basePort, memory: "64mb", shards: 6 });
+async function startCluster(basePort: number, nodes: number, isLinked: boolean) {
+  const cluster = await BenchCluster.start({ nodes, basePort, shards: 6 });
   const { admin } = cluster.client;
   while ((await admin.cluster()).version < 4) await delay(50);
-  const terms = { ttl_max: "1h", max_bytes: "8mb" };
+  const terms = { ttl_max: "1h" };
   await admin.createNamespace("pages", { ...terms, link: isLinked ? "writes" : "none" });
   await admin.createNamespace("rows", { ...terms, link: isLinked ? "deletes" : "none" });
   return cluster;
@@ -62,12 +62,13 @@ export class LinkedBench implements AsyncDisposable {
     });
   }
 
-  static async start(basePort: number): Promise<LinkedBench> {
+  /** @param nodes of each cluster */
+  static async start(basePort: number, nodes: number): Promise<LinkedBench> {
     const primary = await OwnPostgres.start();
     await primary.sql(`CREATE TABLE rows (id int PRIMARY KEY, version int);
       INSERT INTO rows SELECT i, 0 FROM generate_series(0, 999) i`);
     const standby = await primary.standby({ recovery_min_apply_delay: "300ms" });
-    const starting = [0, 1, 2, 3].map((at) => startCluster(basePort + 10 * at, at < names.length));
+    const starting = [0, 1, 2, 3].map((at) => startCluster(basePort + 10 * at, nodes, at < names.length));
     const bench = new LinkedBench(await Promise.all(starting), primary, standby);
     for (const region of bench.regions) await bench.#link(region, basePort + 180);
     bench.partition(undefined);
@@ -122,10 +123,14 @@ export class LinkedBench implements AsyncDisposable {
 
   /** Resolves once every link has delivered everything. */
   async untilIdle(): Promise<void> {
-    for (const { cluster } of this.regions) {
+    const deadline = performance.now() + 90_000;
+    const confirm = async ({ cluster }: Region): Promise<void> => {
+      await delay(100);
       while ((await cluster.client.admin.links()).length < names.length - 1) await delay(50);
-      await itemsOf(cluster, "rows").invalidateTags(["none"], { wait: "all", timeoutMs: 60_000 });
-    }
+      await itemsOf(cluster, "rows").invalidateTags(["none"], { wait: "all", timeoutMs: 10_000 });
+    };
+    const mayTry = () => performance.now() < deadline;
+    await Promise.all(this.regions.map((one) => patiently(mayTry, () => confirm(one))));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -1,4 +1,5 @@
-// `npm run bench:link`: latency and freshness of three linked regions, 80 to 200 ms apart.
+// `npm run bench:link`: latency and freshness of three linked regions, 80 to 200 ms apart. Each
+// cluster has three nodes, or one with --quick.
 
 import { setTimeout as delay } from "node:timers/promises";
 import type { BenchCluster } from "../../support/cluster.js";
@@ -15,18 +16,22 @@ const operations = {
 };
 
 /** Each operation's median in each region, divided by that of the unlinked cluster. */
-async function localRatios(bench: LinkedBench, rounds: number): Promise<Record<string, number>> {
+async function localRatios(bench: LinkedBench, msEach: number): Promise<Record<string, number>> {
   const all = [{ name: "unlinked", cluster: bench.unlinked }, ...bench.regions];
   const ratios: Record<string, number> = {};
+  let written = 0;
   for (const [what, operate] of Object.entries(operations)) {
     const times = all.map((): number[] => []);
     // The clusters take turns, so that the machine's noise affects all alike.
-    for (let round = -rounds / 2; round < rounds; round += 20) {
+    const warmAt = performance.now() + msEach / 3;
+    for (let turn = 0; performance.now() < warmAt + msEach; turn += 10) {
+      const isWarm = performance.now() > warmAt;
+      if (what === "set") written = turn + 10;
       for (const [at, { name, cluster }] of all.entries()) {
-        for (let one = round; one < round + 20; one++) {
+        for (let one = turn; one < turn + 10; one++) {
           const begunAt = performance.now();
-          await operate(cluster, `${name} ${one}`);
-          if (round >= 0) times[at]?.push(performance.now() - begunAt);
+          await operate(cluster, `${name} ${what === "get" ? one % written : one}`);
+          if (isWarm) times[at]?.push(performance.now() - begunAt);
         }
       }
     }
@@ -87,11 +92,13 @@ async function throughFaults(bench: LinkedBench) {
   /** The newest version that each region has confirmed, by row. */
   const floors = new Map(bench.regions.map((one) => [one, new Array<number>(10).fill(0)]));
   let isOver = false;
+  /** Its loaders use the primary. */
+  const eu = bench.regions[0] as Region;
   const write = async (region: Region, wait: "region" | "all"): Promise<void> => {
     for (let turn = 0; !isOver; turn++, await delay(50)) {
       const id = (7 * turn + bench.regions.indexOf(region)) % 10;
       const update = "UPDATE rows SET version = version + 1 WHERE id = $1 RETURNING version";
-      const [row] = await bench.primary.sql<{ version: number }>(update, [id]);
+      const [row] = (await eu.reads.query<{ version: number }>(update, [id])).rows;
       const items = itemsOf(region.cluster, "rows");
       const confirming = items.invalidateKeys([`${id}`], { wait, timeoutMs: 2000 });
       const receipt = await confirming.catch(() => undefined);
@@ -115,14 +122,18 @@ async function throughFaults(bench: LinkedBench) {
     write(one, "all"),
     write(one, "region"),
   ]);
-  for (const region of bench.regions) await disturb(bench, region);
-  isOver = true;
-  await Promise.all(running);
+  try {
+    for (const region of bench.regions) await disturb(bench, region);
+  } finally {
+    isOver = true;
+    await Promise.all(running);
+  }
   return counts;
 }
 
 async function disturb(bench: LinkedBench, region: Region): Promise<void> {
   const node = region.cluster.program("n1");
+  say(`faults in ${region.name}`);
   const faults: readonly (readonly [begin: () => unknown, end: () => unknown])[] = [
     [() => bench.partition(region), () => bench.partition(undefined)],
     [() => bench.killWorker(region), () => bench.startWorker(region)],
@@ -142,15 +153,15 @@ async function disturb(bench: LinkedBench, region: Region): Promise<void> {
 }
 
 runBench("bench:link", async ({ basePort, quick }) => {
-  await using bench = await LinkedBench.start(basePort);
+  await using bench = await LinkedBench.start(basePort, quick ? 1 : 3);
   say("local operations");
-  const ratios = await localRatios(bench, quick ? 1000 : 4000);
+  const ratios = await localRatios(bench, quick ? 8000 : 20_000);
   await bench.untilIdle();
-  say("invalidations");
+  say(`${JSON.stringify(ratios)}; invalidations`);
   const extra = summarize(await invalidationExtras(bench, quick ? 70 : 200));
-  say("a partition");
+  say(`${JSON.stringify(extra)}; a partition`);
   const loadsPerKeyPartitioned = await loadsPerKey(bench, bench.regions[2] as Region);
-  say("faults");
+  say(`${loadsPerKeyPartitioned} loads per key; faults`);
   const faults = await throughFaults(bench);
   const targets = {
     localRatio: Math.max(...Object.values(ratios)),
