@@ -127,6 +127,8 @@ describe.skipIf(programs === undefined)("a cluster and a worker per region", () 
     await using worker = await following(optionsOf(us, standby));
     await read(us, standby, 5);
     await setFeedback("off");
+    // The slots of the first test would keep the primary from removing rows.
+    await primary.sql("SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots");
     const invalidated = "SELECT FROM pg_replication_slots WHERE conflicting";
     await eventually(async () => {
       await primary.sql("CREATE TABLE scratch (); DROP TABLE scratch");

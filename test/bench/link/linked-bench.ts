@@ -68,7 +68,9 @@ export class LinkedBench implements AsyncDisposable {
     await primary.sql(`CREATE TABLE rows (id int PRIMARY KEY, version int);
       INSERT INTO rows SELECT i, 0 FROM generate_series(0, 999) i`);
     const standby = await primary.standby({ recovery_min_apply_delay: "300ms" });
-    const starting = [0, 1, 2, 3].map((at) => startCluster(basePort + 10 * at, nodes, at < names.length));
+    const starting = [0, 1, 2, 3].map((at) =>
+      startCluster(basePort + 10 * at, nodes, at < names.length),
+    );
     const bench = new LinkedBench(await Promise.all(starting), primary, standby);
     for (const region of bench.regions) await bench.#link(region, basePort + 180);
     bench.partition(undefined);
