@@ -1,6 +1,6 @@
 // Applies the page edits in an atomic operation's record to compute the new pages (PROTOCOL §18).
 
-import { copyBytes, pooledBytes } from "../base/byte-pool.js";
+import { copyBytes, pooledBytes, pooledCopy } from "../base/byte-pool.js";
 import type { PageChange, PageEdit } from "../model/data-record.js";
 import { rareFields } from "../model/data-record.js";
 import type { Sequence } from "../model/ids.js";
@@ -51,6 +51,11 @@ let pageBuffersUsed = 0;
 /** Invalidates all page buffers. Call it before a step is evaluated or applied. */
 export function reusePageBuffers(): void {
   pageBuffersUsed = 0;
+}
+
+/** The same bytes in memory that stays valid. */
+export function lastingPage(page: Uint8Array): Uint8Array {
+  return page.buffer === pageBuffers ? pooledCopy(page) : page;
 }
 
 /** Memory with any contents, valid until {@link reusePageBuffers}. */

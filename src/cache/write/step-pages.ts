@@ -1,13 +1,12 @@
 // An atomic operation's view of one item's pages, including its pending changes (PROTOCOL §18).
 
-import { pooledCopy } from "../../base/byte-pool.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { PageChange, PageEdit, PagesOf } from "../../model/data-record.js";
 import { limits } from "../../model/limits.js";
 import { pageKey } from "../../model/page-key.js";
 import type { StepPages } from "../../model/step.js";
 import { plainFootprint } from "../footprint.js";
-import { edited, pageBuffer } from "../page-edits.js";
+import { edited, lastingPage, pageBuffer } from "../page-edits.js";
 
 /** A page that was changed. */
 type Draft = {
@@ -106,7 +105,7 @@ export class DraftPages implements StepPages {
         if (charged > 0) written.push({ change: { kind: "remove", key }, value });
       } else if (edits === undefined) {
         // The record outlives the buffers of edited pages.
-        written.push({ change: { kind: "write", key, value: pooledCopy(value) }, value });
+        written.push({ change: { kind: "write", key, value: lastingPage(value) }, value });
       } else written.push({ change: { kind: "edit", key, edits }, value });
     }
     return written;

@@ -5,7 +5,7 @@ import { emptyBytes } from "../../base/bytes.js";
 import { itemRun } from "../../model/item-run.js";
 import { type ShardStore, walkEnd } from "../../model/shard-store.js";
 import type { StreamRecord } from "../../replication/message.js";
-import { encodeStreamRecord } from "../../replication/stream-record.js";
+import { encodeStreamRecord, roomFor } from "../../replication/stream-record.js";
 import type { Catalog, Segment } from "./catalog.js";
 import {
   beginFrame,
@@ -51,7 +51,7 @@ export class SegmentWriter {
 
   /** Buffers a record. Those of one flush share a frame, so a step is never torn. */
   add(entry: StreamRecord): void {
-    this.#records ??= beginFrame(1024);
+    this.#records ??= beginFrame(1024 + roomFor(entry));
     encodeStreamRecord(this.#records, entry);
   }
 
