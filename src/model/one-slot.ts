@@ -1,10 +1,10 @@
 // Namespaces with `one_slot` keep all items in one slot, so that scripts, transactions and commands
 // can combine any keys. Stored keys have a hidden hash tag prefix, so replication and resharding
-// need no special case.
+// need no special case. In other namespaces only the empty key differs from its stored form.
 
-import { utf8 } from "../base/bytes.js";
+import { bytesEqual, emptyBytes, utf8 } from "../base/bytes.js";
 import type { NamespaceId, Slot } from "./ids.js";
-import { slotOf } from "./slot.js";
+import { slotOf, tagOf } from "./slot.js";
 
 /**
  * What stands before all keys of such a namespace. Each has a tag, and so mostly a slot, of its
@@ -25,4 +25,18 @@ export function behind(tag: Uint8Array, key: Uint8Array): Uint8Array {
   stored.set(tag);
   stored.set(key, tag.length);
   return stored;
+}
+
+/**
+ * Redis accepts the empty key, but a stored key has at least one byte. Atomic operations store it
+ * under this alias, which is in the same slot. No text in UTF-8 begins with its bytes.
+ */
+const alias = Uint8Array.of(0xff, 0x65, 0x7b, ...tagOf(slotOf(emptyBytes)), 0x7d);
+
+export function withAlias(key: Uint8Array): Uint8Array {
+  return key.length === 0 ? alias : key;
+}
+
+export function withoutAlias(stored: Uint8Array): Uint8Array {
+  return stored[0] === 0xff && bytesEqual(stored, alias) ? emptyBytes : stored;
 }

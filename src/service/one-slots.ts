@@ -1,10 +1,9 @@
 // Looks up single-slot namespaces (model/one-slot.ts) for code that translates between client keys
 // and stored keys.
 
-import { withAlias, withoutAlias } from "../model/empty-key.js";
 import type { NamespaceId, Slot } from "../model/ids.js";
 import type { NamespaceConfig } from "../model/namespace-config.js";
-import { behind, homeTagOf } from "../model/one-slot.js";
+import { behind, homeTagOf, withAlias, withoutAlias } from "../model/one-slot.js";
 import { slotOf } from "../model/slot.js";
 
 type Namespaces = ReadonlyMap<

@@ -1,12 +1,12 @@
 // Counts and logs the rejections that Redis would not have made (model/redis-rejections.ts).
 
+import type { ErrorCode } from "../../model/cache-error.js";
 import type { RejectionReason } from "../../model/redis-rejections.js";
 import { rejectionRemedies } from "../../model/redis-rejections.js";
 import type { Clock } from "../../ports/clock.js";
 import type { Logger } from "../../ports/logger.js";
 import type { Metrics } from "../../ports/metrics.js";
 import type { ErrorReply } from "../../resp/reply.js";
-import type { Rejection } from "./data.js";
 
 export type RejectionsOptions = {
   readonly clock: Pick<Clock, "now">;
@@ -70,7 +70,10 @@ export class Rejections {
 }
 
 /** Errors of the listener itself have no code. */
-function reasonOf({ text, code }: ErrorReply & Partial<Rejection>): RejectionReason | undefined {
+function reasonOf({
+  text,
+  code,
+}: ErrorReply & { readonly code?: ErrorCode }): RejectionReason | undefined {
   if (text.startsWith("CROSSSLOT")) return "cross_slot";
   if (code === "ITEM_TOO_LARGE" || code === "KEY_TOO_LARGE") return "limit";
   if (code === "OVERLOADED") return text.includes("long operation") ? "timeout" : undefined;

@@ -4,7 +4,6 @@
 
 import { byteText } from "../../base/bytes.js";
 import { CacheError } from "../../model/cache-error.js";
-import { withoutAlias } from "../../model/empty-key.js";
 import {
   type Fetch,
   type Fetched,
@@ -13,6 +12,7 @@ import {
   type LongOutcome,
   type LongWrite,
 } from "../../model/long-steps/messages.js";
+import { withoutAlias } from "../../model/one-slot.js";
 import { pageNumberIn } from "../../model/page-key.js";
 import { slotOf } from "../../model/slot.js";
 import type { StepItem, StepItems, StepPages } from "../../model/step.js";

@@ -7,7 +7,7 @@ import type { Connection } from "./connection.js";
 import type { Step } from "./episodes.js";
 import { type Command, isError, itemsOf, nameOf, type Reply } from "./messages.js";
 
-export function keysOf(command: Command): string[] {
+function keysOf(command: Command): string[] {
   const described = itemCommand(utf8(nameOf(command).toLowerCase()));
   if (described === undefined) return [];
   return keyIndexesOf(described, command.map(bytesOf)).flatMap((at) => command[at] ?? []);
