@@ -1,7 +1,8 @@
-// Schedules the long operations of a node (PROTOCOL §16). One that may write and one that only reads
-// run at a time, in the background; writes to the keys that they have read wait for them. These
-// locks only ensure progress: read-set.ts ensures atomicity, so tag invalidations and eviction never
-// have to wait. An operation that only reads never waits for a lock, so there is no deadlock.
+// Schedules the long operations of a node (PROTOCOL §16). One that may write and one that only
+// reads run at a time, in the background; writes to the keys that they have read wait for them.
+// These locks only ensure progress: read-set.ts ensures atomicity, so tag invalidations and
+// eviction never have to wait. An operation that only reads never waits for a lock, so there is no
+// deadlock.
 //
 //   queued → running → committing → committed
 //      │      │ ↑          │
@@ -278,7 +279,7 @@ export class LongSteps {
         this.#end(running);
         call.respond(executed);
       } else if (this.#isRunning(running)) {
-        // A key that has expired meanwhile cannot be set again, so it cannot fail this attempt, too.
+        // A key that has expired meanwhile cannot be set again, and so cannot fail this attempt.
         this.#attempt(running);
       } else this.#execute(primary, request, call);
     };

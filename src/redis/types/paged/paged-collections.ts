@@ -67,8 +67,8 @@ class PagedNames {
    * Whole pages, since the cursor names one: changes in between move entries to other indexes.
    *
    * If that page is gone, it was joined with another or the collection was rebuilt, so the scan
-   * starts again. The cursor counts these restarts, and all but the first make the parts larger. A scan thus
-   * ends even if the collection is rebuilt more often than a client could walk it.
+   * starts again. The cursor counts these restarts, and all but the first make the parts larger. A
+   * scan thus ends even if the collection is rebuilt more often than a client could walk it.
    */
   part(cursor: number, count: number): ScanPart {
     const { tree } = this;
