@@ -15,7 +15,7 @@ export type SegmentRead = {
 };
 
 /** The node does other work between two blocks, so this also bounds its pauses. */
-const blockBytes = 512 * 1024;
+const blockBytes = 128 * 1024;
 
 /**
  * Returns false if the valid frames are followed by anything but a torn tail.
