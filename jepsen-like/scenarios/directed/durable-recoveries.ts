@@ -1,6 +1,7 @@
 // Scripts about the recovery of durable namespaces (PROTOCOL §21): when a shard closes, whose offer
 // it takes, and what is recorded.
 
+import { utf8 } from "../../../src/base/bytes.js";
 import type { JournalMode } from "../../../src/model/settings.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
@@ -66,6 +67,11 @@ const awaited: Directed = {
       const answer = answerText(call(stage, interim, getRequest("key-0", mode, jobs)));
       stage.demand(answer === "NOT_ENOUGH_REPLICAS", "I44", `a closed shard answers ${answer}`);
     }
+    // As a backup would answer.
+    const { driver, clock } = stage.running(interim);
+    const get = { kind: "get", namespace: jobs, key: utf8("key-0"), readMode: "any" } as const;
+    const local = driver.shard(stage.shard(0).id)?.readAny(get, clock.now());
+    stage.demand(local === undefined, "I44", "a replica of a closed shard answers a read");
     member.disk.journal.delayMsMax = 100;
     member.boot();
     stage.eventually("its offer", () => stage.shard(0).recovery?.offers.length === 5);

@@ -83,7 +83,7 @@ const restarted: Directed = {
     node.close();
     stage.until("its end", () => node.running === undefined);
     node.boot();
-    stage.until("a second segment", () => node.disk.journal.fileCount > 1);
+    stage.eventually("a new segment beside the old one", () => node.disk.journal.fileCount > 1);
     stage.runFor(50);
     demandOutcome(stage, crashAll(stage), "exact");
     written.check();
