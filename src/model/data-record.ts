@@ -118,7 +118,7 @@ export const keptFields = sparse(without(itemFields, ["expiresAt", "tags", "insy
 /** Whether an item has any of them. By hand, since every write asks: name new ones here, too. */
 export function hasKeptFields(item: ValueOf<typeof keptFields>): boolean {
   const { graceMs, sourceVersion, pages, isLoaded } = item;
-  return graceMs !== 0 || sourceVersion !== 0 || pages !== undefined || isLoaded === true;
+  return graceMs !== 0 || sourceVersion !== 0 || pages !== undefined || Boolean(isLoaded);
 }
 
 /** A namespace's settings in one shard. */

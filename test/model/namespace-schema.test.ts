@@ -106,7 +106,8 @@ describe("assignments", () => {
 
   it("name field, value and what is allowed when a value is wrong", () => {
     expect(problems("eviction=fifo")).toBe(
-      'eviction: "fifo" is unknown; use lru, lfu, tinylfu, s3fifo, adaptive, none',
+      'eviction: "fifo" is unknown; use lru, lfu, tinylfu, s3fifo, adaptive, none, ' +
+        "volatile-lru, volatile-lfu",
     );
     expect(problems("max_bytes=lots")).toMatch(/^max_bytes: "lots" is not .*from 1024 .*64mb/);
     expect(problems("max_bytes=-1")).toMatch(/^max_bytes: "-1" is not a whole number/);

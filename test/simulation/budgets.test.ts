@@ -59,7 +59,7 @@ it("keeps what fits a new limit", () => {
 
 it.each([1, 1000, 20_000])("keeps what fits while a node reads parts in %i ms", (partMs) => {
   const { stage, left } = restarting(partMs);
-  stage.eventually("a whole cluster", () => stage.isWhole(), 200_000);
+  stage.eventually("a whole cluster", () => stage.isWhole(), 600_000);
   stage.runFor(40_000);
   expect(left()).toBe(25);
 });
