@@ -136,20 +136,17 @@ async function compose(
   const disk = await diskOf(config, opened, syncs);
   const ports = { ...machinePorts, ...disk, transport, logger, metrics };
   const steps = new StepEngine(config.memoryBytes);
-  const node = new NodeDriver({
-    ...nodeOptions(config, opened, { ports, steps }, onFatal),
-    process,
-  });
-  const services = createNodeServices<messages.v1.OriginWorker>(node, {
-    pid: ownPid,
-    splitAbove: config.splitAbove,
-  });
+  const options = nodeOptions(config, opened, { ports, steps }, onFatal);
+  const node = new NodeDriver({ ...options, process });
+  const serviceOptions = { pid: ownPid, splitAbove: config.splitAbove };
+  const services = createNodeServices<messages.v1.OriginWorker>(node, serviceOptions);
   const { shards: cache, origins, backend, meter, data, connect } = services;
   const guard = guardOf(tls, node, { logger, metrics });
   const bounds = new RateLimiters(config.rates, systemClock);
   const redis = redisListener(config, services, { node, guard, bounds, tls, logger });
   steps.subscribers = (audience) => redis.services.pubsub.subscribers(audience);
   const inspector = new ItemInspector({ ...services, data: redis.services.data });
+  const rejections = () => redis.rejections();
   const grpc = new GrpcServer({
     context: { clock: systemClock, logger, guard, bounds },
     transport,
@@ -157,12 +154,7 @@ async function compose(
     meter,
     plain: services.fastPathFor("session"),
     topology: topologyOf(node),
-    admin: {
-      ...backend,
-      inspector,
-      rejections: () => redis.rejections(),
-      reload: () => reload.run(),
-    },
+    admin: { ...backend, inspector, rejections, reload: () => reload.run() },
     origins,
     imports: { gate: data.imports, redis },
     relay: relayOf(node, config, tls?.material),
@@ -170,18 +162,10 @@ async function compose(
   const items = { ...data, inspector };
   const shown = consoleOf({ node, backend, meter, guard, items, redis, isSecure: !!tls });
   const counted = { transport, metrics, meter, syncs, byNamespace: config.namespaceMetrics };
-  const { flushes } = origins;
   const { links } = services.data.invalidations.subscriptions;
+  const measured = { cache, flushes: origins.flushes, links, ...counted };
   const commands = restApiOf(node, grpc, { redis, guard, bounds });
-  const http = httpServer(node, {
-    cache,
-    flushes,
-    links,
-    guard,
-    ...counted,
-    console: shown,
-    commands,
-  });
+  const http = httpServer(node, { ...measured, guard, console: shown, commands });
   await grpc.listen(config.listen, tls?.doors);
   if (config.http !== "")
     await http.listen(config.http, tls && ((hear) => tls.doors.secured(hear)));
@@ -190,9 +174,7 @@ async function compose(
   node.start();
   const unwatch = watchDescriptors(logger);
   const endPatience = adaptLeases(node, backend.admin, systemClock);
-  const insecurity = insecurityOf(config);
-  if (insecurity !== undefined) logger.warn(insecurity);
-  logger.info("node started", { listen: config.listen, http: config.http });
+  logStart(config, logger);
   const stop = async (): Promise<void> => {
     unwatch();
     endPatience();
@@ -207,6 +189,12 @@ async function compose(
     logger.flush();
   };
   return { node, logger, leave: leaving(node, grpc), ...endings(node, stop) };
+}
+
+function logStart(config: NodeConfig, logger: NodeParts["logger"]): void {
+  const insecurity = insecurityOf(config);
+  if (insecurity !== undefined) logger.warn(insecurity);
+  logger.info("node started", { listen: config.listen, http: config.http });
 }
 
 function restApiOf(
