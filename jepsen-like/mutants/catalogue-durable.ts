@@ -197,6 +197,14 @@ export const durableMutants: readonly Mutant[] = [
     seedsMax: 3,
   },
   {
+    name: "replay-gets-no-room",
+    rule: "§21 caches are evicted to make room for a replay",
+    at: "replay-takes-room",
+    change: valued("undefined"),
+    scenarios: ["durable-replay-beside-a-full-cache"],
+    seedsMax: 3,
+  },
+  {
     name: "closed-replica-read",
     rule: "§21 the replicas of a closed shard answer no reads",
     at: "closed-replica-is-silent",

@@ -120,7 +120,9 @@ const offer = struct({
   last: counter<Sequence>(),
   /** Whether it has all slots and namespaces. */
   isWhole: flag,
-  /** Whether it surely has every acknowledged write. */
+  /** The namespaces that became durable too recently to be in it. */
+  lacking: list(counter<NamespaceId>()),
+  /** Whether it surely has every acknowledged write of the other namespaces. */
   isExact: flag,
   /** Whether the node cannot read or replay it at present. */
   isFailed: flag,

@@ -44,6 +44,7 @@ const config = fc.record({
   trustedOutageAuto: fc.boolean(),
   durable: fc.boolean(),
   onLoss: fc.constantFrom("restore", "empty"),
+  link: fc.constantFrom("none", "deletes", "writes"),
   keyspaceEvents: fc.constantFrom("none", "Ex"),
   import: fc.constantFrom("none", "following", "finished"),
 });
@@ -76,6 +77,7 @@ const contents: { [K in Command["kind"]]: Record<string, fc.Arbitrary<unknown>> 
       nextRegion: text,
       givenUp: text,
       leftOut: text,
+      links: text,
     }),
     shardCount: counter,
   },
@@ -189,6 +191,7 @@ const contents: { [K in Command["kind"]]: Record<string, fc.Arbitrary<unknown>> 
       fc.record({
         ...{ shard: fc.nat(), since: fc.nat(), last: fc.nat(), isWhole: fc.boolean() },
         ...{ isIntact: fc.boolean(), isFailed: fc.boolean(), isOverdue: fc.boolean() },
+        lacking: fc.array(fc.nat()),
       }),
     ),
   },

@@ -12,6 +12,7 @@ import {
   createDurable,
   demandOutcome,
   indexOf,
+  insist,
   isStored,
   jobs,
   knobsWith,
@@ -20,7 +21,16 @@ import {
   reopened,
   Written,
 } from "./durable-parts.js";
-import { answerText, call, castOfShard, getRequest, isInSync, recordsOf, settle } from "./parts.js";
+import {
+  answerText,
+  call,
+  castOfShard,
+  getRequest,
+  isInSync,
+  recordsOf,
+  setRequest,
+  settle,
+} from "./parts.js";
 import type { Stage } from "./stage.js";
 
 function isClosed(stage: Stage): boolean {
@@ -81,6 +91,38 @@ const awaited: Directed = {
     member.disk.journal.delayMsMax = 4;
     stage.runFor(1500);
     stage.mend([interim], stage.others(interim));
+    written.check();
+  },
+};
+
+const crowded: Directed = {
+  name: "durable-replay-beside-a-full-cache",
+  rule: "§21 caches are evicted to make room for a replay",
+  knobs: { ...knobsWith(3), lastNodeBytes: 1024 ** 2 },
+  script(stage) {
+    const fill = (namespace: string, count: number): void => {
+      for (let at = 0; at < count; at++) {
+        insist(stage, setRequest(`large-${at}`, "x".repeat(8000), { namespace }));
+      }
+    };
+    createDurable(stage, jobs, { max_bytes: "600kb" });
+    const written = new Written(stage).fill(1);
+    fill(jobs, 55);
+    written.put("last");
+    stage.admin(stage.leader(), "a cache", (admin, options, done) => {
+      admin.createNamespace({ name: "bulk", config: { max_bytes: "auto" } }, options, done);
+    });
+    const [source, index] = [stage.node(3), indexOf(stage)];
+    for (const node of stage.others()) stage.kill(node);
+    for (const node of stage.others(source)) node.disk.journal.wipe();
+    source.disk.journal.delayMsMax = 6000;
+    stage.cluster.bootAll();
+    awaitInterim(stage);
+    stage.until("the source's replica", () => isInSync(stage, 0, source));
+    fill("bulk", 160);
+    stage.assume(isClosed(stage), "the cache is full before the replay");
+    source.disk.journal.delayMsMax = 4;
+    demandOutcome(stage, reopened(stage, index, 30_000), "exact");
     written.check();
   },
 };
@@ -188,6 +230,7 @@ const resharded: Directed = {
 export const durableRecoveryScenarios: readonly Directed[] = [
   killed,
   awaited,
+  crowded,
   abandoned,
   lagging("written"),
   lagging("off"),

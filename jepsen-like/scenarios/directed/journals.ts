@@ -17,7 +17,17 @@ import {
   read,
   Written,
 } from "./durable-parts.js";
-import { castOfShard, comeBack, depose, isInSync, recordsOf, restart, settle } from "./parts.js";
+import {
+  castOfShard,
+  comeBack,
+  depose,
+  isInSync,
+  recordsOf,
+  restart,
+  setRequest,
+  settle,
+} from "./parts.js";
+import type { Stage } from "./stage.js";
 
 const synced: Directed = {
   name: "journal-synced-on-every-member",
@@ -90,6 +100,13 @@ const restarted: Directed = {
   },
 };
 
+function makeDurable(stage: Stage): void {
+  stage.admin(stage.leader(), "durable=true", (admin, options, done) => {
+    const change = { name: jobs, config: { durable: "true" }, expectVersion: 0 };
+    admin.setNamespace(change, options, done);
+  });
+}
+
 const enabled: Directed = {
   name: "journal-of-existing-items",
   rule: "§21 a namespace that becomes durable acknowledges writes once its items are journaled",
@@ -99,17 +116,44 @@ const enabled: Directed = {
     const written = new Written(stage).fill(24);
     const size = stage.others().reduce((sum, { disk }) => sum + disk.journal.bytes, 0);
     stage.demand(size === 0, "I44", "a namespace that is not durable wrote a journal");
-    stage.admin(stage.leader(), "durable=true", (admin, options, done) => {
-      admin.setNamespace(
-        { name: jobs, config: { durable: "true" }, expectVersion: 0 },
-        options,
-        done,
-      );
-    });
+    makeDurable(stage);
     stage.runFor(30);
     written.put("first");
     demandOutcome(stage, crashAll(stage), "exact");
     written.check();
+  },
+};
+
+const beside: Directed = {
+  name: "journal-beside-a-new-namespace",
+  rule: "§21 a namespace that is not journaled yet costs the others nothing",
+  knobs: knobsWith(2),
+  script(stage) {
+    createDurable(stage, jobs, { durable: "false" });
+    createDurable(stage, "sessions", { on_loss: "empty" });
+    new Written(stage).fill(24);
+    const written = new Written(stage, "sessions").fill(4);
+    stage.runFor(1500);
+    makeDurable(stage);
+    demandOutcome(stage, crashAll(stage), "lossy");
+    written.check();
+  },
+};
+
+const flushed: Directed = {
+  name: "journal-shrinks-with-its-data",
+  rule: "§21 a large base is replaced once its items are gone, even without further writes",
+  knobs: knobsWith(1),
+  script(stage) {
+    createDurable(stage, jobs, { durable: "false" });
+    for (let at = 0; at < 12; at++) {
+      const more = { namespace: jobs, ttl: 15_000 };
+      insist(stage, setRequest(`key-${at}`, "x".repeat(4000), more));
+    }
+    makeDurable(stage);
+    const { journal } = stage.primary(0).disk;
+    stage.until("a base", () => journal.bytes > 48_000);
+    stage.eventually("a small journal", () => journal.bytes < 16_000, 40_000);
   },
 };
 
@@ -267,6 +311,8 @@ export const journalScenarios: readonly Directed[] = [
   refilled,
   restarted,
   enabled,
+  beside,
+  flushed,
   compacted,
   powerCut,
   weakened,

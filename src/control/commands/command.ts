@@ -85,7 +85,8 @@ const offerItem = struct({
   since: counter<Epoch>(),
   last: counter<Sequence>(),
   isWhole: flag,
-  /** Whether the journal has everything that the node acknowledged. */
+  lacking: list(counter<NamespaceId>()),
+  /** Whether the journal has everything that the node acknowledged in the other namespaces. */
   isIntact: flag,
   isFailed: flag,
   /** Whether the node has seen the shard closed for `recovery_timeout`. */

@@ -27,14 +27,15 @@ import { hasEpochsLeft, installed } from "./shard-change.js";
 export function applyOffers(draft: Draft, { by, items }: MakeOffers): CommandResult {
   if (!isCurrent(draft.nodes, by)) return refused(draft, "CONFLICT", `${memberText(by)} is stale`);
   const batch = new Batch(draft);
-  for (const { shard: id, since, last, isWhole, isIntact, isFailed, isOverdue } of items) {
+  for (const { shard: id, since, isIntact, isOverdue, ...contents } of items) {
+    const { last, isWhole, lacking, isFailed } = contents;
     batch.shard(id, (shard) => {
       const { recovery } = shard;
       if (recovery?.since !== since) return conflict(`shard ${id} is not closed since ${since}`);
       const member = membershipOf(draft, shard, by);
       // ⚑ exact-needs-membership
       const isExact = isIntact && member !== undefined && last >= member.floor;
-      const offer = { by, last, isWhole, isExact, isFailed };
+      const offer = { by, last, isWhole, lacking, isExact, isFailed };
       // A repeated offer keeps its place, which breaks ties.
       const at = recovery.offers.findIndex((one) => one.by.node === by.node);
       const offers = at < 0 ? [...recovery.offers, offer] : recovery.offers.with(at, offer);
@@ -70,7 +71,7 @@ export function applyRestore(draft: Draft, { shard: id, since, by }: Restore): C
   return batch.result();
 }
 
-function restore(draft: Draft, shard: Shard, { by, isExact }: Offer): void {
+function restore(draft: Draft, shard: Shard, { by, isExact, lacking }: Offer): void {
   const { id, recovery, primary: from } = shard;
   if (recovery === undefined) return;
   const epoch = draft.index as Epoch;
@@ -79,6 +80,7 @@ function restore(draft: Draft, shard: Shard, { by, isExact }: Offer): void {
   const takeover = "fenced";
   const next = installed(shard, { index: epoch, primary: by, takeover, beginning: "cold" });
   const namespaces = durableNamespaces(draft).flatMap(({ id: namespace, config }) => {
+    if (lacking.includes(namespace) && config.onLoss !== "restore") return [];
     // ⚑ on-loss-empty
     const isAccepted = isExact || config.onLoss === "restore";
     return isAccepted && recovery.namespaces.includes(namespace) ? [namespace] : [];
@@ -98,11 +100,12 @@ function restore(draft: Draft, shard: Shard, { by, isExact }: Offer): void {
   };
   const followers = withoutMember(followersOf(shard), by);
   draft.putShard(withLockWait(draft, withFollowers(reopened, followers)));
+  const hasAll = isExact && lacking.length === 0;
   // ⚑ lossy-recovery-is-recorded
-  const durable = isExact ? "exact" : "lossy";
+  const durable = hasAll ? "exact" : "lossy";
   const loss = { shard: id, fromEpoch: shard.epoch, toEpoch: epoch, from, clean: false };
   draft.addLoss({ ...loss, keptThrough: 0, lostCount: "unknown", durable });
-  const reason = isExact ? "no acknowledged write is lost" : "recent writes may be lost";
+  const reason = hasAll ? "no acknowledged write is lost" : "recent writes may be lost";
   draft.note({ kind: "restore", shards: [id], from: from?.node ?? "", to: by.node, reason });
 }
 

@@ -45,15 +45,19 @@ type Attempt = {
   readonly seenAt: Instant;
   /** `failed` = the journal cannot be read, or does not fit into memory. */
   phase: "new" | "surveying" | "surveyed" | "replaying" | "replayed" | "failed";
-  survey?: Survey;
-  replay?: Replay;
+  survey?: Survey | undefined;
+  replay?: Replay | undefined;
   replayed?: readonly Replayed[];
   cancel?: () => void;
+  /** When a failed attempt starts over, and the pause before that. */
+  retry?: { readonly at: Instant; readonly pauseMs: number };
   submittedAt: Instant;
 };
 
 /** Milliseconds until a command without effect is submitted again. */
 const repeatMs = 500;
+/** Milliseconds until a failed attempt starts over: at first, and at most. */
+const retryMs = { first: 5000, most: 300_000 };
 /** Shards whose files are read at the same time. */
 const tasksMax = 4;
 
@@ -69,6 +73,15 @@ export class Recoveries {
 
   get isBusy(): boolean {
     return this.#attempts.size > 0;
+  }
+
+  /** The size of the replayed items that belong to no shard yet; undefined = there is no replay. */
+  replayedBytes(): number | undefined {
+    let bytes: number | undefined;
+    for (const { replay } of this.#attempts.values()) {
+      if (replay !== undefined) bytes = (bytes ?? 0) + replay.bytes();
+    }
+    return bytes;
   }
 
   /** Call it once the replicas follow a new shard map, so that closed shards write nothing. */
@@ -95,6 +108,7 @@ export class Recoveries {
       if (shard === undefined) continue;
       const source = sourceOf(state, shard);
       const isSource = source.kind === "restore" && sameMember(source.offer.by, self);
+      if (attempt.phase === "failed" && now >= (attempt.retry?.at ?? now)) attempt.phase = "new";
       if (attempt.phase === "new") this.#start(attempt, "surveying", this.#survey(shard, attempt));
       if (attempt.phase === "surveyed" && isSource) {
         this.#start(attempt, "replaying", this.#replay(shard, attempt));
@@ -151,10 +165,10 @@ export class Recoveries {
     const isOverdue = recoveryTimeoutMs > 0 && now >= after(seenAt, recoveryTimeoutMs);
     const known = recovery.offers.find(({ by }) => sameMember(by, this.#parts.self));
     if (known?.isFailed === isFailed && (recovery.isOverdue || !isOverdue)) return undefined;
-    const { pieces = [], isWhole = false, isIntact = false } = survey ?? {};
+    const { pieces = [], isWhole = false, lacking = [], isIntact = false } = survey ?? {};
     const lasts = pieces.map(({ last }) => last);
     const last = lasts.length === 0 ? noSequence : (Math.min(...lasts) as Sequence);
-    return { shard: id, since, last, isWhole, isIntact, isFailed, isOverdue };
+    return { shard: id, since, last, isWhole, lacking, isIntact, isFailed, isOverdue };
   }
 
   #start(attempt: Attempt, phase: Attempt["phase"], work: Task<void>): void {
@@ -170,8 +184,12 @@ export class Recoveries {
     } catch (error) {
       attempt.phase = "failed";
       attempt.replay?.discard();
+      attempt.replay = undefined;
+      attempt.survey = undefined;
+      const pauseMs = Math.min(retryMs.most, 2 * (attempt.retry?.pauseMs ?? retryMs.first / 2));
+      attempt.retry = { at: after(this.#parts.clock.now(), pauseMs), pauseMs };
       const reason = error instanceof Error ? error.message : String(error);
-      this.#parts.logger.error("cannot recover from the journal; restart to retry", { reason });
+      this.#parts.logger.error("cannot recover from the journal", { reason, retryInMs: pauseMs });
     } finally {
       this.#tasks--;
       attempt.submittedAt = longAgo;
@@ -189,10 +207,10 @@ export class Recoveries {
   }
 
   *#replay({ id }: Shard, attempt: Attempt): Task<void> {
-    const { engine, timers, catalog, clock, logger } = this.#parts;
+    const { engine, timers, isFull, catalog, clock, logger } = this.#parts;
     const { pieces = [], scans = new Map() } = attempt.survey ?? {};
     const began = clock.now();
-    const parts = { engine, timers, files: catalog.files, scratch: this.#scratch };
+    const parts = { engine, timers, isFull, files: catalog.files, scratch: this.#scratch };
     const replay = new Replay(parts, scans);
     attempt.replay = replay;
     const replayed: Replayed[] = [];

@@ -22,17 +22,22 @@ export type ReplayParts = {
   readonly engine: CacheEngine;
   readonly files: JournalFiles;
   readonly timers: Timers;
+  /** Whether the node's items fill its memory. Caches are then being evicted for the replay. */
+  readonly isFull: () => boolean;
   /** Counts the scratch stores of this process. */
   readonly scratch: { opened: number };
 };
 
 /** Items that are moved between two pauses. */
 const movesPerTurn = 8192;
+/** A replay without room checks at this interval, and continues anyway after so many checks. */
+const roomWait = { everyMs: 20, looksMax: 150 };
 
 export class Replay {
   readonly #parts: ReplayParts;
   readonly #scans: ReadonlyMap<number, Scan>;
-  readonly #stores = new Set<ShardId>();
+  readonly #stores = new Map<ShardId, ShardStore>();
+  #isPatient = true;
 
   constructor(parts: ReplayParts, scans: ReadonlyMap<number, Scan>) {
     this.#parts = parts;
@@ -55,6 +60,8 @@ export class Replay {
       bytesMax: bytes,
       take: (frame, end) => {
         read = end;
+        if (this.#isPatient && this.#parts.isFull())
+          return this.#applyLater(store, frame, usesBase);
         applyFrame(store, frame, usesBase);
         return undefined;
       },
@@ -68,8 +75,24 @@ export class Replay {
 
   /** Frees the stores that nobody has merged into a shard. */
   discard(): void {
-    for (const id of this.#stores) this.#parts.engine.drop(id);
+    for (const id of this.#stores.keys()) this.#parts.engine.drop(id);
     this.#stores.clear();
+  }
+
+  /** The size of the items so far. */
+  bytes(): number {
+    let bytes = 0;
+    for (const store of this.#stores.values()) bytes += store.usage().bytes;
+    return bytes;
+  }
+
+  *#applyLater(store: ShardStore, frame: Frame, usesBase: boolean): Task<void> {
+    const { isFull, timers } = this.#parts;
+    for (let looks = 0; looks < roomWait.looksMax && isFull(); looks++) {
+      yield (resume) => timers.after(roomWait.everyMs, resume);
+    }
+    this.#isPatient = !isFull();
+    applyFrame(store, frame, usesBase);
   }
 
   *#inherited({ header }: Scan, wanted: SlotRange): Task<ShardStore> {
@@ -85,6 +108,8 @@ export class Replay {
       return { shard: store.shard, slots, behindMs, lost: [] };
     });
     const merged = this.#parts.engine.merge(this.#nextId(), pasts, header.merge);
+    for (const { shard } of pasts) this.#stores.delete(shard);
+    this.#stores.set(merged.shard, merged);
     merged.countFor(false);
     yield* this.#settle(merged);
     return merged;
@@ -96,14 +121,13 @@ export class Replay {
 
   #open(): ShardStore {
     const store = this.#parts.engine.open(this.#nextId());
+    this.#stores.set(store.shard, store);
     store.countFor(false);
     return store;
   }
 
   #nextId(): ShardId {
-    const id = (limits.shardsMax + this.#parts.scratch.opened++) as ShardId;
-    this.#stores.add(id);
-    return id;
+    return (limits.shardsMax + this.#parts.scratch.opened++) as ShardId;
   }
 }
 

@@ -48,6 +48,8 @@ export type JournalSurroundings = {
 const none = Number.POSITIVE_INFINITY as Sequence;
 /** The sync interval of `journal=written`. */
 const syncMs = 1000;
+/** How often a large segment is compared with its live data, which may shrink without writes. */
+const shrinkCheckMs = 10_000;
 /** Milliseconds until a failed journal starts over: at first, and at most. */
 const retryMs = { first: 1000, most: 8000 };
 /** A base scans all items of the shard, so each of them postpones the next by this many bytes. */
@@ -68,6 +70,9 @@ export class ShardJournal implements CopyJournal {
   #inheritance: Inheritance | undefined;
   /** Closed segments that must be synced before the open one counts as synced. */
   #predecessors: Segment[] = [];
+  /** The size limit of the open segment when it began. */
+  #firstLimit = 0;
+  #shrinkTimer: Timer | undefined;
   /** Whether acknowledgements wait for syncs. */
   #isStrict = false;
   /** The sequence before the first record that is buffered, not synced, or in the running sync. */
@@ -266,6 +271,7 @@ export class ShardJournal implements CopyJournal {
       merge: from?.merge,
     };
     this.#reviewAtBytes = 0;
+    this.#firstLimit = this.#limit();
     this.#time = undefined;
     this.#writer = new SegmentWriter(catalog, header, this.#position);
     return this.#writer;
@@ -282,6 +288,8 @@ export class ShardJournal implements CopyJournal {
     if (writer === undefined) return;
     const { catalog, onClosed } = this.#parts;
     this.#writer = undefined;
+    this.#shrinkTimer?.cancel();
+    this.#shrinkTimer = undefined;
     this.#syncTimer?.cancel();
     this.#syncTimer = undefined;
     this.#isSyncing = false;
@@ -328,12 +336,27 @@ export class ShardJournal implements CopyJournal {
     const { slackBytes } = this.#parts.pace;
     const { header, segment, baseBytes } = writer;
     this.#reviewAtBytes = segment.bytes + slackBytes / 8;
-    if (!segment.hasSyncedBase || segment.bytes - baseBytes < slackBytes) return;
-    let limit = slackBytes;
-    for (const { namespace, bytes, items } of this.#copy().store.stats()) {
-      limit += header.namespaces.includes(namespace) ? 2 * bytes : slackPerItem * items;
+    if (!segment.hasSyncedBase || segment.bytes <= slackBytes) return;
+    const limit = this.#limit();
+    const isWorthwhile = segment.bytes - baseBytes >= slackBytes || 2 * limit < this.#firstLimit;
+    if (isWorthwhile && segment.bytes > limit) this.#rotate(header.mode);
+    else this.#watchSize(writer);
+  }
+
+  #watchSize(writer: SegmentWriter): void {
+    this.#shrinkTimer ??= this.#parts.timers.after(shrinkCheckMs, () => {
+      this.#shrinkTimer = undefined;
+      this.#compactIfLarge(writer);
+    });
+  }
+
+  #limit(): number {
+    const { store } = this.#copy();
+    let limit = this.#parts.pace.slackBytes;
+    for (const { namespace, bytes, items } of store.stats()) {
+      limit += store.durable.includes(namespace) ? 2 * bytes : slackPerItem * items;
     }
-    if (segment.bytes > limit) this.#rotate(header.mode);
+    return limit;
   }
 
   #scheduleSync(): void {
@@ -361,7 +384,8 @@ export class ShardJournal implements CopyJournal {
     });
   }
 
-  #synced({ header, segment }: SegmentWriter, hasBase: boolean): void {
+  #synced(writer: SegmentWriter, hasBase: boolean): void {
+    const { header, segment } = writer;
     const isNewBase = hasBase && !segment.hasSyncedBase;
     const isAwaited = this.#isStrict || isNewBase;
     segment.hasSyncedBase = hasBase;
@@ -379,6 +403,7 @@ export class ShardJournal implements CopyJournal {
       this.#forgetPending();
     }
     this.#scheduleSync();
+    if (isNewBase && header.mode !== "off") this.#watchSize(writer);
     if (isNewBase) this.#parts.onClosed();
     if (isAwaited) this.#onChange();
   }

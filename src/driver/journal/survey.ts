@@ -3,7 +3,7 @@
 
 import type { NamespaceRecord } from "../../control/state/control-state.js";
 import { hasItemsIn } from "../../control/state/durable-namespaces.js";
-import type { Incarnation } from "../../model/ids.js";
+import type { Incarnation, NamespaceId } from "../../model/ids.js";
 import type { SlotRange } from "../../model/shard-map.js";
 import { type Catalog, type Segment, slotsOf } from "./catalog.js";
 import { frameKinds, type Position, type SegmentHeader } from "./segment-format.js";
@@ -34,7 +34,9 @@ export type Survey = {
   readonly pieces: readonly Piece[];
   /** Whether they have all slots of all namespaces. */
   readonly isWhole: boolean;
-  /** Whether they also have everything that this node acknowledged. */
+  /** The namespaces that some piece does not journal yet. */
+  readonly lacking: readonly NamespaceId[];
+  /** Whether they have everything that this node acknowledged in the other namespaces. */
   readonly isIntact: boolean;
   /** By file, for the pieces and the segments that they continue. */
   readonly scans: ReadonlyMap<number, Scan>;
@@ -59,7 +61,8 @@ export function* survey(catalog: Catalog, question: SurveyQuestion): Task<Survey
     question.namespaces.filter((namespace) => hasItemsIn(namespace, slots));
   const pieces: Piece[] = [];
   let open = [question.slots];
-  let [isWhole, isIntact] = [true, true];
+  const lacking = new Set<NamespaceId>();
+  let isIntact = true;
   for (const segment of catalog.newestFirst()) {
     const shared = open.flatMap((range) => overlapOf(range, slotsOf(segment)) ?? []);
     for (const slots of shared.filter((range) => namespacesIn(range).length > 0)) {
@@ -70,14 +73,21 @@ export function* survey(catalog: Catalog, question: SurveyQuestion): Task<Survey
       if (verdict !== "usable" || scan?.position === undefined) continue;
       const error = yield* syncOf(catalog, segment);
       isIntact &&= error === undefined && hasKeptItsTail(scan, catalog, question);
-      isWhole &&= namespacesIn(slots).every(({ id }) => scan.header.namespaces.includes(id));
+      const absent = namespacesIn(slots).filter(({ id }) => !scan.header.namespaces.includes(id));
+      for (const { id } of absent) lacking.add(id);
       pieces.push({ ...scan.position, file: segment.file, bytes: scan.bytes, slots });
       open = withoutRange(open, slots);
     }
   }
-  isWhole &&= open.every((slots) => namespacesIn(slots).length === 0);
+  const hasAllSlots = open.every((slots) => namespacesIn(slots).length === 0);
   pieces.sort((a, b) => a.slots.lo - b.slots.lo);
-  return { pieces, isWhole, isIntact: isIntact && isWhole, scans: scanner.scans };
+  return {
+    pieces,
+    isWhole: hasAllSlots && lacking.size === 0,
+    lacking: [...lacking],
+    isIntact: isIntact && hasAllSlots,
+    scans: scanner.scans,
+  };
 }
 
 function* syncOf(catalog: Catalog, segment: Segment): Task<unknown> {

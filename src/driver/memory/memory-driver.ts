@@ -20,6 +20,8 @@ import { type NodeContents, RoomGrants } from "./room-grants.js";
 
 /** Milliseconds between two checks of the memory in use. */
 const checkMs = 250;
+/** The part of the memory that is kept free ahead of a journal's replay. */
+const replayAheadPart = 1 / 8;
 
 export type MemoryDriverOptions = {
   readonly self: Member;
@@ -29,6 +31,8 @@ export type MemoryDriverOptions = {
   readonly logger: Logger;
   readonly metrics: Metrics;
   readonly wake: () => void;
+  /** See `Recoveries.replayedBytes`. */
+  readonly replayedBytes: () => number | undefined;
 };
 
 export class MemoryDriver {
@@ -83,6 +87,11 @@ export class MemoryDriver {
     if (!isNew) return;
     this.allowances.own = 1;
     for (const { store } of this.#drivers.values()) store.allow(1);
+  }
+
+  /** Whether a journal's replay should wait for evictions. */
+  isFull(): boolean {
+    return this.#options.engine.bytesUsed() > this.#capacity * (1 - replayAheadPart / 2);
   }
 
   tick(now: Instant): void {
@@ -164,7 +173,14 @@ export class MemoryDriver {
         reserved: this.#reservedBy(slots),
       };
     });
-    return { capacity: this.#capacity, bytesHere: engine.bytesUsed(), replicas };
+    // ⚑ replay-takes-room
+    const replayed = this.#options.replayedBytes();
+    if (replayed === undefined) {
+      return { capacity: this.#capacity, bytesHere: engine.bytesUsed(), replicas };
+    }
+    // Replayed items belong to no replica yet, so the replicas get a smaller node.
+    const capacity = Math.max(1, Math.floor(this.#capacity * (1 - replayAheadPart)) - replayed);
+    return { capacity, bytesHere: Math.max(0, engine.bytesUsed() - replayed), replicas };
   }
 
   #reservedBy(slots: Shard["slots"]): number {

@@ -58,5 +58,6 @@ function scopeOf(config: NamespaceConfig, { outageMs, beganStale }: Outage): Sco
   if (beganStale) return config.durable && config.onLoss === "restore" ? "none" : "all";
   if (config.trustedOutageMs === 0 || outageMs <= config.trustedOutageMs) return "none";
   const hasWorker = config.origin !== "none" || config.writePolicy !== "cache";
-  return config.trustedOutageAuto && config.eviction === "none" && !hasWorker ? "loaded" : "all";
+  const isPrimaryData = config.durable || (config.trustedOutageAuto && config.eviction === "none");
+  return isPrimaryData && !hasWorker ? "loaded" : "all";
 }

@@ -126,7 +126,8 @@ export class ShardTable {
 
   constructor(options: ShardTableOptions) {
     this.#options = options;
-    this.memory = new MemoryDriver(options, this.#drivers);
+    const replayedBytes = () => this.journals.recoveries.replayedBytes();
+    this.memory = new MemoryDriver({ ...options, replayedBytes }, this.#drivers);
     const { allowances, accounts } = this.memory;
     this.#pacer.isPaused = (node, shard) => accounts.isPaused(node, shard);
     this.#frames = new PairFrames(options.self, options.transport, allowances);
@@ -142,7 +143,8 @@ export class ShardTable {
     this.room = new Evictor(options.engine, this.#drivers, this.memory);
     this.longSteps = new LongSteps(options);
     this.#reports = new ReplicaReports(options);
-    this.journals = new Journals({ ...options, ...options.journal, copies: this.#drivers });
+    const isFull = () => this.memory.isFull();
+    this.journals = new Journals({ ...options, ...options.journal, isFull, copies: this.#drivers });
     this.#logMemory = new LogMemory(options.memoryBytes);
     this.#reclaimer = new Reclaimer({
       shards: () => this.#drivers.keys(),
