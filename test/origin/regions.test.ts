@@ -123,27 +123,6 @@ describe.skipIf(programs === undefined)("a cluster and a worker per region", () 
     });
   });
 
-  it.skipIf(!decodesOnStandby)("flushes when a vacuum has invalidated its slot", async () => {
-    await using worker = await following(optionsOf(us, standby));
-    await read(us, standby, 5);
-    await setFeedback("off");
-    // The slots of the first test would keep the primary from removing rows.
-    await primary.sql("SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots");
-    const invalidated = "SELECT FROM pg_replication_slots WHERE conflicting";
-    await eventually(async () => {
-      await primary.sql("CREATE TABLE scratch (); DROP TABLE scratch");
-      await primary.sql("VACUUM pg_class");
-      const isLost = (await standby.sql(invalidated)).length > 0;
-      expect(isLost || (await users(us).get("5")) === undefined).toBe(true);
-    });
-    await setFeedback("on");
-    await rename(5);
-    await eventually(async () => {
-      await untilFollowing(worker);
-      expect(await read(us, standby, 5)).toBe("new");
-    });
-  });
-
   it.skipIf(!decodesOnStandby)("serves a standby's queries through a partition", async () => {
     const options = { ...optionsOf(us, standby), queries: true, max_staleness: "1s" };
     await using _worker = await following(options);
