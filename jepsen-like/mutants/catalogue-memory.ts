@@ -32,7 +32,7 @@ export const memoryMutants: readonly Mutant[] = [
     name: "lower-limit-counts-at-once",
     rule: "§C2 a lower limit frees room only once it is confirmed",
     at: "lower-limit-is-confirmed",
-    change: valued("sent?.terms.limit ?? report.grown"),
+    change: valued("inForce.slice(-1)"),
     test: "test/cache/room-plan.test.ts",
   },
   {

@@ -3,7 +3,7 @@
 import type { NamespaceId } from "../model/ids.js";
 import { ItemRun } from "../model/item-run.js";
 import { type ItemClass, type WalkChunk, walkEnd } from "../model/shard-store.js";
-import type { Handle } from "./eviction/item-access.js";
+import { type Handle, none } from "./eviction/item-access.js";
 import type { Namespace } from "./namespace.js";
 import type { ShardState } from "./shard-state.js";
 import { walkSome } from "./walk.js";
@@ -31,12 +31,19 @@ export function walkClass(state: ShardState, only: ItemClass, at: Position): Wal
 }
 
 function isEvictable(state: ShardState, namespace: Namespace, item: Handle): boolean {
-  return namespace.evicts && !state.isDirty(namespace, item);
+  if (!namespace.evicts || state.isDirty(namespace, item)) return false;
+  if (!namespace.isVolatile) return true;
+  // A page has the TTL of its collection.
+  const root = state.isPage(namespace, item)
+    ? state.pages.of(state.items.key(item))?.root
+    : undefined;
+  const owner = root === undefined ? item : state.find(namespace, root);
+  return owner !== none && state.items.expiresAt(owner) !== 0;
 }
 
 function hasUnevictable({ dirty, namespaces, waitingItems }: ShardState): boolean {
   if (!dirty.isEmpty || waitingItems !== undefined) return true;
-  return [...namespaces.values()].some(({ evicts, owner }) => !evicts && owner !== 0);
+  return [...namespaces.values()].some(({ mayRefuse, owner }) => mayRefuse && owner !== 0);
 }
 
 export function dropEvictableCollections(state: ShardState): void {
@@ -44,7 +51,7 @@ export function dropEvictableCollections(state: ShardState): void {
   const collections: Handle[] = [];
   for (const item of state.all()) {
     const isPaged = state.items.hasExtras(item) && state.items.kept(item).pages !== undefined;
-    if (isPaged && state.ownerOf(item).evicts) collections.push(item);
+    if (isPaged && isEvictable(state, state.ownerOf(item), item)) collections.push(item);
   }
   for (const item of collections) state.take(item, false);
 }

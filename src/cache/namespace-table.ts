@@ -5,8 +5,7 @@ import type { NamespaceId, Sequence } from "../model/ids.js";
 import type { ResolvedNamespace } from "../model/shard-store.js";
 import { type NamespaceStats, noCounts } from "../model/statistics/namespace-stats.js";
 import { Budget, shareOf } from "./budget/shared-budget.js";
-import { Namespace } from "./namespace.js";
-import type { ShardState } from "./shard-state.js";
+import { type Host, Namespace } from "./namespace.js";
 
 /** An unused namespace without items or other state. Immutable. */
 type Idle = {
@@ -32,7 +31,7 @@ function statsOfUnused(view: ResolvedNamespace): NamespaceStats {
 
 /** The namespaces of a shard. Each is built on first use. */
 export class NamespaceTable {
-  readonly #surroundings: ShardState;
+  readonly #surroundings: Host;
   readonly #idle = new Map<NamespaceId, Idle>();
   readonly #used = new Map<NamespaceId, Namespace>();
   /** The newest namespace with each name, since names may be reused. */
@@ -46,7 +45,7 @@ export class NamespaceTable {
   /** The last of `#used` that was asked for. Most requests are for the same one. */
   #recent: Namespace | undefined = undefined;
 
-  constructor(surroundings: ShardState) {
+  constructor(surroundings: Host) {
     this.#surroundings = surroundings;
   }
 

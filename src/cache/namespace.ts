@@ -6,7 +6,8 @@ import { hashIn } from "../base/hash.js";
 import type { ValueOf } from "../base/shape.js";
 import { isLockInUse } from "../model/coordination/coordinate.js";
 import type { namespaceSettings } from "../model/data-record.js";
-import type { NamespaceId, Sequence, ShardTime } from "../model/ids.js";
+import type { NamespaceId, Sequence, ShardId, ShardTime } from "../model/ids.js";
+import type { RoomAccount } from "../model/memory/room.js";
 import { type EvictionPolicy, isVolatile, type StoredConfig } from "../model/namespace-config.js";
 import type { PlainItem } from "../model/plain-item.js";
 import type { ResolvedNamespace } from "../model/shard-store.js";
@@ -18,6 +19,7 @@ import {
 } from "../model/statistics/namespace-stats.js";
 import { type Amount, Budget, limitsOf, shareOf } from "./budget/shared-budget.js";
 import type { CurveSampler } from "./curve/curve-sampler.js";
+import type { DirtyItems } from "./dirty-items.js";
 import { type Handle, none } from "./eviction/item-access.js";
 import { ShardOrder } from "./eviction/shard-order.js";
 import { type SoftMark, SoftStamps } from "./expiry/soft-stamps.js";
@@ -26,7 +28,7 @@ import type { ItemLayout } from "./item/item-layout.js";
 import { seedOf } from "./key-hash.js";
 import { LargeSizes } from "./large-sizes.js";
 import type { NodeMemory } from "./node-memory.js";
-import type { ShardState } from "./shard-state.js";
+import type { TagStamps } from "./tags/tag-stamps.js";
 
 /**
  * An order with so many items hears only one use in 32 while less than this part of its budget is
@@ -42,6 +44,16 @@ const lockBytesMax = 512 * 1024;
 /** The part of a CONFIG record that a namespace keeps. */
 export type NamespaceSettings = ValueOf<typeof namespaceSettings>;
 
+/** The state that a shard's namespaces share. */
+export type Host = {
+  readonly shard: ShardId;
+  readonly memory: NodeMemory;
+  readonly tags: TagStamps;
+  readonly dirty: DirtyItems;
+  readonly accounts: readonly RoomAccount[];
+  readonly sweptTo: number;
+};
+
 export class Namespace {
   readonly id: NamespaceId;
   /** The start value for the hashes of its keys. */
@@ -56,7 +68,7 @@ export class Namespace {
   /** Whether its shard has to check if it exceeds its share. */
   isSuspect = false;
   /** The replica that it belongs to. */
-  readonly host: ShardState;
+  readonly host: Host;
   readonly #memory: NodeMemory;
   readonly #items: ItemLayout;
   #settings: ResolvedNamespace;
@@ -94,7 +106,7 @@ export class Namespace {
   /** After a split or merge: where its items wait, and this shard's estimated part of them. */
   waiting: { readonly among: readonly Namespace[]; readonly part: number } | undefined = undefined;
 
-  constructor(id: NamespaceId, settings: NamespaceSettings, host: ShardState) {
+  constructor(id: NamespaceId, settings: NamespaceSettings, host: Host) {
     const { memory, tags } = host;
     this.host = host;
     this.id = id;

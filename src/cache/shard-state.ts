@@ -203,14 +203,6 @@ export class ShardState {
     return this.waitingItems.claim(this, { namespace: namespace.id, key, hash });
   }
 
-  /** Replaces the contents of `out` by the items with this hash: usually one at most. */
-  itemsAt(hash: number, out: Handle[]): void {
-    out.length = 0;
-    for (let item = this.index.seek(hash); item !== none; item = this.index.next()) {
-      if (this.items.computeHash(item) === hash >>> 0) out.push(item);
-    }
-  }
-
   /** Whether an item is neither invalidated, not even softly, nor expired. */
   isLive(namespace: Namespace, item: Handle, now: ShardTime): boolean {
     const { through } = this.expirations;
@@ -556,16 +548,6 @@ export class ShardState {
     this.waitingItems = undefined;
   }
 
-  /** The last record that may have killed items of any namespace; 0 = none. */
-  newestKill(): Sequence {
-    let newest = 0 as Sequence;
-    for (const namespace of this.namespaces.values()) {
-      if (namespace.stamps.newest > newest) newest = namespace.stamps.newest;
-      if (namespace.droppedAt > newest) newest = namespace.droppedAt;
-    }
-    return newest;
-  }
-
   /** A step of a walk over all items; see {@link HashIndex.range}. */
   range(from: number, out: Handle[], max?: number): number {
     const end = this.waitingItems?.claimFrom(from) ?? walkEnd;
@@ -586,26 +568,6 @@ export class ShardState {
       from = this.range(from, range);
       yield* range;
     }
-  }
-
-  /** @throws {AssertionError} naming the inconsistency */
-  checkInvariants(): void {
-    this.index.checkInvariants();
-    const byNamespace = new Map<Namespace, Handle[]>();
-    for (const namespace of this.namespaces.values()) byNamespace.set(namespace, []);
-    let count = 0;
-    for (const item of this.all()) {
-      const items = byNamespace.get(this.ownerOf(item));
-      assert(items !== undefined, "an item's namespace is known");
-      if (!this.isPage(this.ownerOf(item), item)) items.push(item);
-      count++;
-    }
-    assert(count === this.index.size, "the index counts its items");
-    for (const [namespace, items] of byNamespace) namespace.checkInvariants(items);
-    this.tags.checkInvariants();
-    const { sessions, forgotten } = this.dedupe.size;
-    assert(sessions <= this.limits.dedupe.clientsMax, "sessions stay within their bound");
-    assert(forgotten <= this.limits.dedupe.clientsMax, "forgotten clients stay within their bound");
   }
 
   #add(

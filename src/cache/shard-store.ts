@@ -58,6 +58,7 @@ import { mergeInto } from "./merged-items.js";
 import type { Namespace } from "./namespace.js";
 import type { PastCounts } from "./past-counts.js";
 import { sampleItems } from "./sample-items.js";
+import { checkState, itemsAt } from "./shard-queries.js";
 import { ShardState, type StateBasis } from "./shard-state.js";
 import { encodeTables, loadTables } from "./tables-codec.js";
 import { WaitingItems } from "./waiting-items.js";
@@ -160,7 +161,7 @@ export class CacheShardStore implements ShardStore {
     const state = this.#state;
     const found: Handle[] = [];
     for (const hash of hashes) {
-      state.itemsAt(hash, found);
+      itemsAt(state, hash, found);
       for (const item of found) {
         const namespace = state.ownerOf(item);
         if (state.isPage(namespace, item)) continue;
@@ -577,7 +578,7 @@ export class CacheShardStore implements ShardStore {
   }
 
   checkInvariants(): void {
-    this.#state.checkInvariants();
+    checkState(this.#state);
   }
 
   /**

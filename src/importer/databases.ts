@@ -1,6 +1,7 @@
 // Maps the databases of a source Redis server to namespaces, creating those that are missing.
 
 import { CacheError } from "../model/cache-error.js";
+import { grantsSince } from "../model/memory/room.js";
 import { defaultNamespaceName, type ImportPhase } from "../model/namespace-config.js";
 import type { NamespaceView } from "../sdk/admin/admin-view.js";
 import type { CacheClient } from "../sdk/cache-client.js";
@@ -44,10 +45,12 @@ export async function createDatabase(
   phase: ImportPhase,
 ): Promise<void> {
   const name = `db${database}`;
+  const { version } = await admin.status();
   const first = namespaceOf(await admin.namespaces(), 0)?.config;
   const config = {
     redis_db: String(database),
-    max_bytes: "auto",
+    // Without the pool, the parts of the memory do not overlap.
+    max_bytes_pct: version >= grantsSince ? "100" : "25",
     keyspace_events: first?.keyspaceEvents ?? "none",
     eviction: first?.eviction ?? "adaptive",
   };

@@ -8,8 +8,8 @@ import type { Eviction } from "../../model/shard-store.js";
 import type { Handle } from "../eviction/item-access.js";
 import type { Namespace } from "../namespace.js";
 import type { Holder, ShardState } from "../shard-state.js";
+import type { Demand, Shortage } from "./demand.js";
 import { makeNodeRoom, payDebts } from "./node-room.js";
-import type { Amount } from "./shared-budget.js";
 import { type Choice, type Lack, Victims } from "./victims.js";
 
 /** The most surplus items that one write evicts, which takes a fraction of a millisecond. */
@@ -17,26 +17,6 @@ const excessStep = 256;
 
 /** The margin for writes that help to empty a namespace: a part of its limits, and at least. */
 const margin = { part: 1 / 4, bytes: 1024 * 1024, items: 1024 };
-
-export type Demand = {
-  /** What a write adds to its namespace. */
-  readonly growth: Amount;
-  /** The items that it replaces. Their memory becomes free, and they are never victims. */
-  readonly replaced: readonly Handle[];
-  readonly now: ShardTime;
-  /** The footprint of its largest item. */
-  readonly largest: number;
-  /** Whether it may write an item without a TTL. */
-  readonly isLasting: boolean;
-  /** Whether it may use the margin beyond the limits if nothing can be evicted. */
-  readonly mayExceedLimit?: boolean;
-};
-
-/**
- * Why a write does not fit its namespace, or one of the nodes. "later" = it must wait for room.
- * Otherwise nothing may be evicted.
- */
-export type Shortage = "later" | "never" | "node-later" | "node-full";
 
 /** Shared by all callers that need no eviction. */
 export const noEvictions: readonly Eviction[] = [];

@@ -8,7 +8,7 @@ import type { Eviction } from "../../model/shard-store.js";
 import type { Handle } from "../eviction/item-access.js";
 import type { Namespace } from "../namespace.js";
 import type { Holder, ShardState } from "../shard-state.js";
-import type { Demand, Shortage } from "./budget.js";
+import type { Demand, Shortage } from "./demand.js";
 import type { Budget } from "./shared-budget.js";
 import { type Choice, Victims } from "./victims.js";
 
@@ -39,7 +39,7 @@ export function hasNodeRoom(
 }
 
 /**
- * Adds the victims that make a write fit on all nodes. Returns why it does not; undefined = it does.
+ * Adds the victims that make a write fit on all nodes. undefined = it does fit then.
  * @param choice the victims that the namespace's own limits demand
  */
 export function makeNodeRoom(writer: Holder, demand: Demand, choice: Choice): Shortage | undefined {
@@ -122,7 +122,7 @@ type Need = {
   readonly now: ShardTime;
 };
 
-/** Takes victims on one node from one namespace after the other. Returns the bytes still lacking. */
+/** Takes victims on one node from one namespace after the other. Returns what still lacks. */
 function take(
   { state, namespace }: { readonly state: ShardState; readonly namespace?: Namespace },
   need: Need,
@@ -166,7 +166,7 @@ function rankingFor(state: ShardState, account: RoomAccount, mustBeNew: boolean)
   const scored = [...state.memory.budgets.all()].flatMap((budget) => {
     // ⚑ pool-pays-first
     const mayPay = evictsFixed || budget.weight > 0;
-    return (mayPay ? scoreOf(budget, account) : undefined) ?? [];
+    return (mayPay ? scoreOf(budget, account, state) : undefined) ?? [];
   });
   scored.sort((a, b) => Number(b.isFixed) - Number(a.isFixed) || b.score - a.score);
   const payers = scored.map(({ payer }) => payer);
@@ -175,14 +175,17 @@ function rankingFor(state: ShardState, account: RoomAccount, mustBeNew: boolean)
   return ranking;
 }
 
-/** The pool's namespaces rank by cold bytes for their weight, the others by the use of their size. */
-function scoreOf({ members, weight }: Budget, account: RoomAccount) {
+/** The pool's namespaces rank by cold bytes for their weight, the others by their fill. */
+function scoreOf({ members, weight }: Budget, account: RoomAccount, { holders }: ShardState) {
   const sum = { bytes: 0, hot: 0, share: 1 };
   let payer: Holder | undefined;
-  for (const member of members) {
+  for (const { owner } of members) {
+    const holder = holders[owner];
+    if (holder === undefined) continue;
+    const member = holder.namespace;
     const isThere = member.host.accounts.includes(account);
     if (!isThere || !member.order.gives || member.evictableBytes() === 0) continue;
-    payer = { state: member.host, namespace: member };
+    payer = holder;
     sum.bytes += member.evictableBytes();
     sum.hot += member.hotBytes;
     sum.share += member.settings.shareBytes;

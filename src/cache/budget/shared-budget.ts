@@ -6,7 +6,7 @@ import type { StoredConfig } from "../../model/namespace-config.js";
 import type { ResolvedNamespace } from "../../model/shard-store.js";
 import { largeItemBytes } from "../../model/statistics/item-sample.js";
 import type { CurveSampler } from "../curve/curve-sampler.js";
-import type { Namespace } from "../namespace.js";
+import type { LargeSizes } from "../large-sizes.js";
 
 /** Writes may add to an overdraft as much again, up to this part of the budget. */
 const headroomPart = 1 / 8;
@@ -24,6 +24,19 @@ export const unlimited: Amount = {
   items: Number.POSITIVE_INFINITY,
 };
 
+/** A namespace in one shard, as its budget sees it. */
+type Member = {
+  readonly owner: number;
+  readonly config: StoredConfig;
+  readonly evicts: boolean;
+  readonly mayRefuse: boolean;
+  readonly large: LargeSizes;
+  readonly stamps: { readonly newest: number };
+  readonly host: { readonly sweptTo: number };
+  heldBytes(): number;
+  evictableBytes(): number;
+};
+
 /** What shards may have together, and what they have. */
 export class Budget {
   readonly namespace: NamespaceId;
@@ -34,7 +47,7 @@ export class Budget {
   /** Σ of their items. */
   readonly held = { bytes: 0, items: 0 };
   /** The namespace in each of the shards that has used it. */
-  readonly members = new Set<Namespace>();
+  readonly members = new Set<Member>();
   /** Its `max_bytes_pct` if it is in the nodes' pool; 0 = it has a fixed size. */
   weight = 0;
   /** No item of its members is larger. */

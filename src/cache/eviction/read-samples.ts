@@ -11,7 +11,7 @@ export class ReadSamples {
   readonly #shards = new Uint16Array(sampledReadsMax);
   readonly #hashes = new Uint32Array(sampledReadsMax);
   #count = 0;
-  /** Large items are all reported, once each: losing one costs as much as losing many small ones. */
+  /** Large items are all reported, once each: losing one costs as much as many small ones. */
   readonly #large = new Map<number, ShardId>();
   /** One read in so many is taken, on average. */
   #stride = 1;

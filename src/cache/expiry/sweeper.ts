@@ -5,6 +5,7 @@ import type { Sequence } from "../../model/ids.js";
 import { walkEnd } from "../../model/shard-store.js";
 import type { Handle } from "../eviction/item-access.js";
 import type { Namespace } from "../namespace.js";
+import { itemsAt, newestKill } from "../shard-queries.js";
 import type { ShardState } from "../shard-state.js";
 
 /** The most pending kills. If there are more, only the last is kept. */
@@ -89,7 +90,7 @@ export class Sweeper {
     this.#cursor = undefined;
     this.#kills = [];
     this.#large = undefined;
-    this.note(this.#state.newestKill());
+    this.note(newestKill(this.#state));
     this.#state.sweptTo = 0;
   }
 
@@ -119,7 +120,7 @@ export class Sweeper {
         this.#cursor = this.#state.range(from, range, max - looked);
         looked += range.length;
       } else {
-        this.#state.itemsAt(large, range);
+        itemsAt(this.#state, large, range);
         looked++;
       }
       for (const item of range) {

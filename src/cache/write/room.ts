@@ -4,13 +4,8 @@ import { needsVersion, spokenVersions } from "../../model/cluster-version.js";
 import { type EvictRecord, hasKeptFields, rareFields } from "../../model/data-record.js";
 import type { Sequence } from "../../model/ids.js";
 import type { Evaluation, Eviction } from "../../model/shard-store.js";
-import {
-  type Demand,
-  evictionsFor,
-  marginBytesOf,
-  noItems,
-  type Shortage,
-} from "../budget/budget.js";
+import { evictionsFor, marginBytesOf, noItems } from "../budget/budget.js";
+import type { Demand, Shortage } from "../budget/demand.js";
 import { type Amount, nothing } from "../budget/shared-budget.js";
 import { type Handle, none } from "../eviction/item-access.js";
 import { footprintOf } from "../footprint.js";
@@ -87,7 +82,7 @@ export function roomFor(
       : undefined;
   if (tooMuch !== undefined) return tooMuch;
   const victims = evictionsFor(state, namespace, demand);
-  if (typeof victims === "string") return refusalFor(victims, namespace, growth);
+  if (typeof victims === "string") return refusalFor(victims, decision, growth);
   const evictions: EvictRecord[] = [];
   const elsewhere: Eviction[] = [];
   for (const one of victims) {
@@ -97,7 +92,7 @@ export function roomFor(
   // Logs nothing that this node could not apply. Copies that cannot follow are left behind.
   const version = (last + evictions.length + 1) as Sequence;
   if (!state.memory.keepRoomForAll(pages.length === 0 ? items : [...items, ...pages], version)) {
-    return outOfMemory(namespace, written);
+    return outOfMemory(decision, written);
   }
   const { wanted } = namespace.budget;
   if (growth.bytes >= wanted.bytes && growth.items >= wanted.items)
@@ -107,18 +102,18 @@ export function roomFor(
 }
 
 /** The refusal of a write whose bytes cannot be allocated although they fit all limits. */
-function outOfMemory(namespace: Namespace, written: number): Refusal {
+function outOfMemory({ state, namespace }: Decision, written: number): Refusal {
   const text = "the node is out of memory; add memory or nodes, or lower max_bytes";
   // With grants the pool pays. Many writes may wait, and each needs memory.
   const own = namespace.host.accounts.at(-1);
   const payer = own ?? (namespace.evicts ? namespace.budget : undefined);
   if (payer) payer.shortBy = Math.max(payer.shortBy + written, shortByItems * written);
   if (!namespace.evicts) return { ...refuse("OUT_OF_MEMORY", text), isEarly: own !== undefined };
-  return wait(namespace.host, namespace, nothing, text);
+  return wait(state, namespace, nothing, text);
 }
 
-function refusalFor(shortage: Shortage, namespace: Namespace, growth: Amount): Refusal {
-  const { host: state, settings, config } = namespace;
+function refusalFor(shortage: Shortage, { state, namespace }: Decision, growth: Amount): Refusal {
+  const { settings, config } = namespace;
   if (shortage === "later") return wait(state, namespace, growth, "the write needs many evictions");
   if (shortage === "node-later") {
     const text = "a node of the shard is making room for the write, try again";

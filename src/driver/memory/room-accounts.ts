@@ -28,7 +28,7 @@ class Link {
   /** The first report that lists the present shards. */
   listedFrom = 0;
   grant: Grant | undefined = undefined;
-  /** The last report that wanted an answer, and the first of them that has none. */
+  /** The first report that wants an answer and has none, and when it was sent. */
   asked = 0;
   unansweredSince: Instant | undefined = undefined;
   sent = { at: longAgo, grown: 0, evicted: 0, wanted: 0, room: 0, debt: 0 };
@@ -154,9 +154,9 @@ export class RoomAccounts {
     const number = ++this.#reports;
     link.due = undefined;
     link.sent = { at: now, grown, evicted, wanted, room, debt };
-    if (wantsAnswer) {
+    if (wantsAnswer && link.unansweredSince === undefined) {
       link.asked = number;
-      link.unansweredSince ??= now;
+      link.unansweredSince = now;
     }
     this.#send(member.node, {
       kind: "report",

@@ -31,8 +31,9 @@ type Claim = {
   sentAt: Instant;
   /** When the first grant was sent that wants an answer and has none. */
   askedAt: Instant | undefined;
-  /** The highest limit that the primary may obey. */
-  promised: number;
+  asked: number;
+  /** The grants that the primary may obey, oldest first. */
+  inForce: { readonly number: number; readonly limit: number }[];
 };
 
 export class RoomGrants {
@@ -55,7 +56,7 @@ export class RoomGrants {
     // Without a grant, its counters may be those of a new account.
     const before = report.grant === 0 ? undefined : known;
     const sent = before?.sent;
-    const isConfirmed = sent === undefined || report.grant === sent.number;
+    const { asked = 0, inForce = [] } = before ?? {};
     this.#claims.set(from, {
       report,
       usage: new Map(report.shards.map(({ shard, usage }) => [shard, usage])),
@@ -63,9 +64,10 @@ export class RoomGrants {
       evictedAt: report.isEvicting ? now : (before?.evictedAt ?? longAgo),
       sent,
       sentAt: before?.sentAt ?? longAgo,
-      askedAt: isConfirmed ? undefined : before?.askedAt,
+      askedAt: report.grant >= asked ? undefined : before?.askedAt,
+      asked,
       // ⚑ lower-limit-is-confirmed
-      promised: isConfirmed ? (sent?.terms.limit ?? report.grown) : (before?.promised ?? 0),
+      inForce: inForce.filter(({ number }) => number >= report.grant),
     });
     this.isStale = true;
   }
@@ -82,11 +84,11 @@ export class RoomGrants {
       const usage = (claim ? claim.usage.get(replica.shard) : undefined) ?? replica.usage;
       return { ...replica, usage, bytesHere: replica.usage.bytes };
     });
-    const claimants = claims.map(([node, { report, promised, evictedAt, askedAt = now }]) => ({
+    const claimants = claims.map(([node, { report, inForce, evictedAt, askedAt = now }]) => ({
       node,
       wanted: report.wanted,
       isEvicting: now - evictedAt < evictingMs,
-      held: Math.max(0, promised - report.grown),
+      held: Math.max(0, ...inForce.map(({ limit }) => limit - report.grown)),
       isSilent: now - askedAt >= silentMs,
     }));
     const plan = planRoom({ capacity, bytesHere, replicas, claimants });
@@ -117,19 +119,25 @@ export class RoomGrants {
   #grant(node: NodeId, claim: Claim, granted: Pick<Grant, "terms" | "paused">, now: Instant): void {
     const { report } = claim;
     const { limit } = granted.terms;
-    claim.promised = Math.max(claim.promised, limit);
+    const number = ++this.#grants;
+    // A later grant stands for earlier ones that are not higher.
+    const higher = claim.inForce.filter((earlier) => earlier.limit > limit);
+    claim.inForce = [...higher, { number, limit }];
     claim.sent = {
       kind: "grant",
       from: this.#self.incarnation,
       to: report.from,
-      number: ++this.#grants,
+      number,
       report: report.number,
       // A lost answer makes the primary ask again, but nothing else would repeat a lost push.
-      wantsAnswer: !claim.isAnswerOwed || limit < claim.promised,
+      wantsAnswer: !claim.isAnswerOwed || higher.length > 0,
       ...granted,
     };
     claim.sentAt = now;
-    if (claim.sent.wantsAnswer) claim.askedAt ??= now;
+    if (claim.sent.wantsAnswer && claim.askedAt === undefined) {
+      claim.askedAt = now;
+      claim.asked = number;
+    }
     claim.isAnswerOwed = false;
     this.#send(node, claim.sent);
   }
@@ -146,7 +154,7 @@ function isDue(
   if (claim.isAnswerOwed || sent === undefined) return true;
   if (paused.join() !== sent.paused.join()) return true;
   // One push at a time, so that confirmations can catch up.
-  if (sent.wantsAnswer && report.grant !== sent.number) return now - claim.sentAt >= repeatMs;
+  if (claim.askedAt !== undefined) return now - claim.sentAt >= repeatMs;
   const told = sent.terms;
   if (told.isFull !== terms.isFull || told.evictsFixed !== terms.evictsFixed) return true;
   if (terms.isFull && told.defersToPeer !== terms.defersToPeer) return true;

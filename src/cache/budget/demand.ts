@@ -1,0 +1,25 @@
+// What a write needs of its namespace and its nodes, and why it may not get it.
+
+import type { ShardTime } from "../../model/ids.js";
+import type { Handle } from "../eviction/item-access.js";
+import type { Amount } from "./shared-budget.js";
+
+export type Demand = {
+  /** What a write adds to its namespace. */
+  readonly growth: Amount;
+  /** The items that it replaces. Their memory becomes free, and they are never victims. */
+  readonly replaced: readonly Handle[];
+  readonly now: ShardTime;
+  /** The footprint of its largest item. */
+  readonly largest: number;
+  /** Whether it may write an item without a TTL. */
+  readonly isLasting: boolean;
+  /** Whether it may use the margin beyond the limits if nothing can be evicted. */
+  readonly mayExceedLimit?: boolean;
+};
+
+/**
+ * Why a write does not fit its namespace, or one of the nodes. "later" = it must wait for room.
+ * Otherwise nothing may be evicted.
+ */
+export type Shortage = "later" | "never" | "node-later" | "node-full";
