@@ -22,7 +22,8 @@ export function answerWithoutApplying(
     return { ok: false, index, code: "INVALID_ARGUMENT", message };
   }
   if (basisIndex < state.requestFloor) {
-    const message = `the request is too old to retry safely (log index ${basisIndex}, oldest retained ${state.requestFloor})`;
+    const indexes = `log index ${basisIndex}, oldest retained ${state.requestFloor}`;
+    const message = `the request is too old to retry safely (${indexes})`;
     return { ok: false, index, code: "REQUEST_EXPIRED", message };
   }
   return undefined;
