@@ -30,6 +30,7 @@ import type { Ending, FrameStream } from "../../src/stream/frame-stream.js";
 import { acceptCall, withFrames } from "../../src/stream/grpc-stream.js";
 import { eventually } from "../eventually.js";
 import { freePort } from "../support/port-block.js";
+import { stuckableProxy } from "./stuckable-proxy.js";
 
 const silent: Logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} };
 const n1 = nodeId("n1");
@@ -301,7 +302,7 @@ it("lets calls to another region pass replication on a slow line", async () => {
 it("finds a connection that only the other side has lost, and settles on one again", async () => {
   const a = await startNode(n1);
   const b = await startNode(n2);
-  const proxy = await stuckableProxy(b.port);
+  const proxy = await stuckableProxy(b.port, running);
   a.transport.setAddress(n2, `127.0.0.1:${proxy.port}`);
   b.transport.setAddress(n1, `127.0.0.1:${a.port}`);
   await settled(a, b);
@@ -317,7 +318,7 @@ it("finds a connection that only the other side has lost, and settles on one aga
 it("gives up the pair's connection at once when the side that accepted it dials again", async () => {
   const a = await startNode(n1);
   const b = await startNode(n2);
-  const proxy = await stuckableProxy(b.port);
+  const proxy = await stuckableProxy(b.port, running);
   a.transport.setAddress(n2, `127.0.0.1:${proxy.port}`);
   b.transport.setAddress(n1, `127.0.0.1:${a.port}`);
   await settled(a, b);
@@ -620,46 +621,13 @@ it.each(carriers)(
   },
 );
 
-/** A proxy that can stop passing bytes on, as a paused process or a dead link does. */
-async function stuckableProxy(target: number): Promise<{ port: number; stuck: boolean }> {
-  const sockets = new Set<Socket>();
-  const state = { port: 0, stuck: false };
-  const server: TcpServer = createServer((inner) => {
-    const outer = new (inner.constructor as typeof Socket)().connect(target, "127.0.0.1");
-    for (const [from, to] of [
-      [inner, outer],
-      [outer, inner],
-    ] as const) {
-      sockets.add(from);
-      from.on("error", () => undefined);
-      from.on("close", () => {
-        if (!state.stuck) to.destroy();
-      });
-      from.on("data", (data) => {
-        if (state.stuck) from.pause();
-        else to.write(data);
-      });
-    }
-  });
-  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-  const address = server.address();
-  state.port = typeof address === "object" && address !== null ? address.port : 0;
-  running.push({
-    stop: () => {
-      for (const socket of sockets) socket.destroy();
-      server.close();
-    },
-  });
-  return state;
-}
-
 it.each(carriers)(
   "bounds what waits for a stuck peer, notices it and reconnects elsewhere (%s)",
   async (carrier) => {
     const queueBytesMax = 1024 * 1024;
     const a = await startNode(n1, 0, { queueBytesMax });
     const b = await startNode(n2, 0, { carrier });
-    const proxy = await stuckableProxy(b.port);
+    const proxy = await stuckableProxy(b.port, running);
     a.transport.setAddress(n2, `127.0.0.1:${proxy.port}`);
     await eventually(() => expect(a.transport.isConnected(n2)).toBe(true));
     proxy.stuck = true;
@@ -681,7 +649,7 @@ it.each(carriers)(
 it("leaves a connection on which the peer has long not answered, but not one that was idle", async () => {
   const a = await startNode(n1);
   const b = await startNode(n2);
-  const proxy = await stuckableProxy(b.port);
+  const proxy = await stuckableProxy(b.port, running);
   a.transport.setAddress(n2, `127.0.0.1:${proxy.port}`);
   b.transport.setAddress(n1, `127.0.0.1:${a.port}`);
   await settled(a, b);

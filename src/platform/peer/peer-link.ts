@@ -226,7 +226,7 @@ export class PeerLink {
 
   readonly #flush = (): void => {
     const carrier = this.#carrier;
-    if (carrier === undefined || carrier.isRetiring || this.#isEmpty) return;
+    if (carrier === undefined || carrier.isRetiring || this.#isEmpty()) return;
     if (this.#isPeerSilent(performance.now())) {
       carrier.end({ code: status.UNAVAILABLE, details: "the peer stopped responding" });
       return;
@@ -234,7 +234,7 @@ export class PeerLink {
     this.#control.join(this.#bulk);
     this.#control.flush(carrier, this.isFar);
     this.#flushBulk(carrier);
-    if (this.#isEmpty) return;
+    if (this.#isEmpty()) return;
     // Looks again, in case that nothing else is to be sent and the peer takes nothing any more.
     this.#again ??= setTimeout(() => {
       this.#again = undefined;
@@ -242,7 +242,7 @@ export class PeerLink {
     }, stuckMs);
   };
 
-  get #isEmpty(): boolean {
+  #isEmpty(): boolean {
     return this.#control.isEmpty && this.#bulk.isEmpty && this.#farCalls.isEmpty;
   }
 

@@ -1,5 +1,5 @@
-// Reads the YAML file of `holdfast origin`, `purge` or `link`: the worker's options, and the address
-// of its HTTP listener.
+// Reads the YAML file of `holdfast origin`, `purge` or `link`: the worker's options, and the
+// address of its HTTP listener.
 
 import { CacheError } from "../../model/cache-error.js";
 import { address } from "./address.js";
