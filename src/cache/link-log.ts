@@ -15,11 +15,21 @@ type LinkTables = ValueOf<typeof linkTables>;
 export const noLinkTables: LinkTables = { floor: 0 as Sequence, entries: [] };
 
 const namesMessage = message(linkedNames);
-/** The heap memory of an entry besides its bytes. */
-const entryOverheadBytes = 200;
+/** Entries are packed into blocks, since an object for each would be most of their memory. */
+type Block = {
+  readonly view: DataView;
+  /** The offsets of its first entry and of its free space. */
+  start: number;
+  end: number;
+  newest: Sequence;
+};
+
+const blockBytes = 4096;
+/** An entry begins with its sequence (8 bytes) and its length (4 bytes). */
+const headerBytes = 12;
 
 export class LinkLog implements LinkLogView {
-  readonly #entries = new RingBuffer<Entry>();
+  readonly #blocks = new RingBuffer<Block>();
   #floor: Sequence;
   #bytes = 0;
 
@@ -33,45 +43,80 @@ export class LinkLog implements LinkLogView {
   }
 
   get newest(): Sequence {
-    return this.#entries.at(this.#entries.length - 1)?.sequence ?? this.#floor;
+    return this.#blocks.at(this.#blocks.length - 1)?.newest ?? this.#floor;
   }
 
   /** Applies a record. The record sets the size limit, so that all replicas drop the same. */
   add(sequence: Sequence, record: LinkRecord): void {
     this.#push(sequence, namesMessage.encode(record));
     while (this.#bytes > record.retainedBytes) {
-      const oldest = this.#entries.shift();
-      if (oldest === undefined) return;
-      this.#bytes -= oldest.encoded.length + entryOverheadBytes;
+      const block = this.#blocks.at(0);
+      if (block === undefined) return;
       // ⚑ link-log-has-a-floor
-      this.#floor = oldest.sequence;
+      this.#floor = sequenceAt(block, block.start);
+      const size = sizeAt(block, block.start);
+      this.#bytes -= size;
+      block.start += size;
+      if (block.start === block.end) this.#blocks.shift();
     }
   }
 
   *after(position: Sequence): Iterable<{ sequence: Sequence; names: LinkedNames }> {
-    for (let index = this.#indexAfter(position); ; index++) {
-      const next = this.#entries.at(index);
-      if (next === undefined) return;
-      yield { sequence: next.sequence, names: namesMessage.decode(next.encoded) };
+    for (const { sequence, encoded } of this.#entriesAfter(position)) {
+      yield { sequence, names: namesMessage.decode(encoded) };
     }
   }
 
   tables(): LinkTables {
-    return { floor: this.#floor, entries: [...this.#entries] };
+    return { floor: this.#floor, entries: [...this.#entriesAfter(-1)] };
   }
 
-  #indexAfter(position: Sequence): number {
-    let [low, high] = [0, this.#entries.length];
+  /** The bytes stay valid, because a block is only appended to. */
+  *#entriesAfter(position: number): Iterable<Entry> {
+    for (let index = this.#blockAfter(position); ; index++) {
+      const block = this.#blocks.at(index);
+      if (block === undefined) return;
+      for (let at = block.start; at < block.end; at += sizeAt(block, at)) {
+        const sequence = sequenceAt(block, at);
+        if (sequence <= position) continue;
+        const length = sizeAt(block, at) - headerBytes;
+        yield { sequence, encoded: new Uint8Array(block.view.buffer, at + headerBytes, length) };
+      }
+    }
+  }
+
+  #blockAfter(position: number): number {
+    let [low, high] = [0, this.#blocks.length];
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if ((this.#entries.at(middle)?.sequence ?? 0) <= position) low = middle + 1;
+      if ((this.#blocks.at(middle)?.newest ?? 0) <= position) low = middle + 1;
       else high = middle;
     }
     return low;
   }
 
   #push(sequence: Sequence, borrowed: Uint8Array): void {
-    this.#entries.push({ sequence, encoded: Uint8Array.from(borrowed) });
-    this.#bytes += borrowed.length + entryOverheadBytes;
+    const size = headerBytes + borrowed.length;
+    let block = this.#blocks.at(this.#blocks.length - 1);
+    if (block === undefined || block.end + size > block.view.byteLength) {
+      // A large entry gets a block of its own size, so that little space is left unused.
+      const view = new DataView(new ArrayBuffer(size > blockBytes / 4 ? size : blockBytes));
+      block = { view, start: 0, end: 0, newest: sequence };
+      this.#blocks.push(block);
+    }
+    block.view.setFloat64(block.end, sequence);
+    block.view.setUint32(block.end + 8, size);
+    new Uint8Array(block.view.buffer).set(borrowed, block.end + headerBytes);
+    block.end += size;
+    block.newest = sequence;
+    this.#bytes += size;
   }
+}
+
+function sequenceAt({ view }: Block, offset: number): Sequence {
+  return view.getFloat64(offset) as Sequence;
+}
+
+function sizeAt({ view }: Block, offset: number): number {
+  return view.getUint32(offset + 8);
 }
