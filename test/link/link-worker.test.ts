@@ -83,6 +83,7 @@ const deletes: Record<string, Action> = {
   "UNLINK of several": ({ redis }) => redis.unlink("a", "k", "b"),
   GETDEL: ({ redis }) => redis.getdel("k"),
   "EXPIRE 0": ({ redis }) => redis.expire("k", 0),
+  "SET with a past expiry": ({ redis }) => redis.set("k", "v", "PXAT", 1),
   FLUSHDB: ({ redis }) => redis.flushdb(),
   "a pipeline": ({ redis }) => redis.pipeline().get("k").del("k").get("k").exec(),
   "a transaction": ({ redis }) => redis.multi().get("k").del("k").exec(),

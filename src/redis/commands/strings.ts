@@ -132,7 +132,7 @@ function store(
   ttl: Ttl,
   tags: SetOptions["tags"],
 ): void {
-  if (typeof ttl === "number" && ttl <= 0) items.remove(key);
+  if (typeof ttl === "number" && ttl <= 0) items.invalidate(key);
   else items.put(key, value, typeof ttl === "number" ? boundedTtl(ttl) : ttl, tags);
 }
 
