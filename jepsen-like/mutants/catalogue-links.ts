@@ -37,15 +37,15 @@ const rows: Readonly<Record<string, Row>> = {
     "a link confirms only after the target's receipt",
   ],
   "link-saves-read-position": [
-    "link-saves-delivered",
-    valued("read.saved()"),
-    "link-partition",
-    "the saved position covers only confirmed invalidations",
+    "link-saves-backlog",
+    valued("[]"),
+    "link-killed-in-partition",
+    "a position is saved with the unconfirmed invalidations before it",
   ],
   "link-forgets-backlog": [
     "link-resumes-backlog",
     dropped,
-    "link-partition",
+    "link-killed-in-partition",
     "a restarted worker delivers its predecessor's backlog",
   ],
   "link-overflow-dropped": [
@@ -104,6 +104,18 @@ const rows: Readonly<Record<string, Row>> = {
     dropped,
     "link-resharding",
     "a new replica receives the link log",
+  ],
+  "link-freed-id-is-gap": [
+    "link-split-keeps-history",
+    valued("false"),
+    "link-split-after-merge",
+    "a split that reuses a shard id causes no gap",
+  ],
+  "link-stops-at-link-record": [
+    "link-position-covers-change",
+    valued("false"),
+    "link-long-key",
+    "a worker's position passes the change that follows a link record",
   ],
   "link-allows-merges": [
     "link-refuses-merges",

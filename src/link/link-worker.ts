@@ -38,6 +38,9 @@ type Running = {
 };
 
 const saveMs = 500;
+/** A large backlog is saved less often, so that saving takes at most this share of the time. */
+const savingShareMax = 0.05;
+const savePauseMsMax = 10_000;
 
 const namesSchema = z.object({
   namespace: z.string(),
@@ -48,13 +51,7 @@ const namesSchema = z.object({
 
 const stateSchema: z.ZodType<WorkerState> = z.object({
   clusterId: z.string(),
-  links: z.record(
-    z.string(),
-    z.object({
-      delivered: positionsSchema,
-      backlog: z.object({ read: positionsSchema, names: z.array(namesSchema) }).optional(),
-    }),
-  ),
+  links: z.record(z.string(), z.object({ read: positionsSchema, backlog: z.array(namesSchema) })),
 });
 
 export class LinkWorker implements AsyncDisposable {
@@ -65,6 +62,7 @@ export class LinkWorker implements AsyncDisposable {
   readonly #connections: (TargetCluster | DatabasePositions)[] = [];
   #timer: NodeJS.Timeout | undefined;
   #saveError: string | undefined;
+  #saveNotBefore = 0;
 
   private constructor(cache: CacheClient, state: string, reports: LinkReports) {
     this.#cache = cache;
@@ -100,7 +98,7 @@ export class LinkWorker implements AsyncDisposable {
   async close(): Promise<void> {
     clearInterval(this.#timer);
     for (const { stop } of this.#running) stop();
-    await this.#save(true);
+    await this.#save();
     await this.#disconnect();
   }
 
@@ -184,15 +182,18 @@ export class LinkWorker implements AsyncDisposable {
       if (reason === undefined) this.#reports.onInfo("link resumed", { link });
       else this.#reports.onWarning("link stalled", { link, reason });
     }
-    await this.#save(false);
+    const began = performance.now();
+    if (began < this.#saveNotBefore) return;
+    this.#saveNotBefore = Number.POSITIVE_INFINITY;
+    await this.#save();
+    this.#saveNotBefore =
+      began + Math.min(savePauseMsMax, (performance.now() - began) / savingShareMax);
   }
 
-  async #save(withBacklog: boolean): Promise<void> {
+  async #save(): Promise<void> {
     try {
       await this.#stateFile.write(() => {
-        const links = this.#running.map(
-          ({ link }) => [link.name, link.saved(withBacklog)] as const,
-        );
+        const links = this.#running.map(({ link }) => [link.name, link.saved()] as const);
         return { clusterId: this.#cache.map.clusterId, links: Object.fromEntries(links) };
       });
       this.#saveError = undefined;

@@ -31,13 +31,11 @@ export type LinkPorts = {
   readonly onGap: (shard: ShardId, isFirstStart: boolean) => void;
 };
 
-/** What a link needs to resume in the same source cluster. */
+/** What a link needs to resume in the same source cluster, even if that has trimmed its logs. */
 export type SavedLink = {
-  readonly delivered: SavedPositions;
-  /** After a graceful stop: how far it had read, and what was unconfirmed. */
-  readonly backlog?:
-    | { readonly read: SavedPositions; readonly names: readonly Names[] }
-    | undefined;
+  readonly read: SavedPositions;
+  /** What it has read, and the target has not confirmed. */
+  readonly backlog: readonly Names[];
 };
 
 export type LinkOptions = LaneOptions & {
@@ -75,17 +73,17 @@ export class Link {
   #isClosed = false;
 
   constructor(options: LinkOptions, ports: LinkPorts) {
-    const { name, saved = { delivered: {} } } = options;
+    const { name, saved = { read: {}, backlog: [] } } = options;
     const { source } = ports;
     this.name = name;
     this.#ports = ports;
     this.#lane = new Lane(options);
     this.#lastSaved = saved;
-    this.#delivered = new ShardPositions(source.map, saved.delivered);
+    this.#delivered = new ShardPositions(source.map, {});
     this.#feed = new InvalidationFeed({
       source,
       greeting: { clientId: `link ${name}`, link: name },
-      positions: saved.backlog?.read ?? saved.delivered,
+      positions: saved.read,
       apply: (shard, news) => this.#apply(shard, news),
       replaced: () => {
         this.#checkpoints.length = 0;
@@ -93,7 +91,7 @@ export class Link {
       },
     });
     // ⚑ link-resumes-backlog
-    for (const names of saved.backlog?.names ?? []) this.#lane.add(names, this.#now());
+    for (const names of saved.backlog) this.#lane.add(names, this.#now());
     this.#wake(this.#lane.wakeAt);
   }
 
@@ -115,16 +113,12 @@ export class Link {
     this.#report(this.#delivered.all());
   }
 
-  /** @param withBacklog lets a successor resume although the source has trimmed its link logs */
-  saved(withBacklog: boolean): SavedLink {
+  saved(): SavedLink {
     const read = this.#feed.positions;
     if (read.isAheadOfMap) return this.#lastSaved;
-    // ⚑ link-saves-delivered
-    const delivered = this.#delivered.saved();
-    const backlog = withBacklog
-      ? { read: read.saved(), names: this.#lane.unconfirmed() }
-      : undefined;
-    this.#lastSaved = { delivered, backlog };
+    // ⚑ link-saves-backlog
+    const backlog = this.#lane.unconfirmed();
+    this.#lastSaved = { read: read.saved(), backlog };
     return this.#lastSaved;
   }
 

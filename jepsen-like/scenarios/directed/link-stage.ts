@@ -11,6 +11,13 @@ import { Stage } from "./stage.js";
 
 export type RegionPlan = { readonly nodes?: number; readonly replicas?: number };
 
+type LinkPlan = {
+  readonly link?: string;
+  readonly bytesMax?: number | undefined;
+  /** Further settings of the linked namespace. */
+  readonly more?: Readonly<Record<string, string>>;
+};
+
 export type Region = LinkedRegion & { readonly stage: Stage };
 
 /** How the application announces a change. Deletes and sets have no `wait`. */
@@ -42,7 +49,7 @@ export class LinkStage {
   constructor(
     stage: Stage,
     plans: readonly RegionPlan[],
-    { link = "deletes", bytesMax }: { link?: string; bytesMax?: number | undefined } = {},
+    { link = "deletes", bytesMax, more }: LinkPlan = {},
   ) {
     this.#stage = stage;
     const { scheduler, random, knobs } = stage.cluster;
@@ -63,7 +70,7 @@ export class LinkStage {
       const worker = new SimLinkWorker(this.world, region, bytesMax);
       this.#workers.set(region, worker);
       region.stage.changeSettings({ links: [...worker.targets.keys()].join(",") });
-      const config = { link, ttl_max: "1h", max_bytes: "1mb", write_concern: "insync" };
+      const config = { link, ttl_max: "1h", max_bytes: "1mb", write_concern: "insync", ...more };
       const isCreated = region.stage.admin(region.stage.leader(), namespace, (admin, ...rest) => {
         admin.createNamespace({ name: namespace, config }, ...rest);
       });
@@ -131,6 +138,14 @@ export class LinkStage {
     }
     this.#stage.demand(false, "I52", `${at.name} does not cache ${key}`);
     return "";
+  }
+
+  /** What a read that accepts stale values finds. */
+  statusOf(at: Region, key: string): GetReply["status"] | undefined {
+    const terms = { lease: "if-miss", leaseMs: 1, waitMs: 0, acceptStale: true } as const;
+    const request = { kind: "load", namespace, key: utf8(key), near: false, ...terms } as const;
+    const end = this.#await<Attempt>("a read", (done) => this.#request(at, request, done));
+    return end.kind === "reply" && end.reply.kind === "get" ? end.reply.status : undefined;
   }
 
   /** Deletes a key that no row has. */

@@ -5,6 +5,7 @@ import { hasMember } from "../../../src/model/shard-map.js";
 import type { Directed } from "./directed.js";
 import { LinkStage, type RegionPlan } from "./link-stage.js";
 import { linkedClusters } from "./linked-clusters.js";
+import { stopAll } from "./restarts.js";
 import type { Stage } from "./stage.js";
 
 const knobs = { shards: 2, settings: { ...settingsForLease(1000), copies: 2 }, isWatched: false };
@@ -21,6 +22,12 @@ function pair(stage: Stage, plan: RegionPlan = {}, options = {}) {
 
 function stall(replica: { isStalled: boolean } | undefined, isStalled: boolean): void {
   if (replica !== undefined) replica.isStalled = isStalled;
+}
+
+/** Displaces everything from the link log of a key's shard, which is one of 32. */
+function overflowLog(links: LinkStage, key: string): void {
+  const long = `{${key}}`.padEnd(65_000, "x");
+  for (let count = 0; count < 18; count++) links.deleteOther(links.region(0), long);
 }
 
 /** The source loses an invalidation that its link has not read. */
@@ -165,6 +172,82 @@ const scripts: readonly Directed[] = [
     },
   },
   {
+    name: "link-split-after-merge",
+    rule: "§20 a split causes no gap in a cluster that merged shards before it was linked",
+    knobs: { ...knobs, shards: 3 },
+    script(stage) {
+      const hasShards = (count: number) => stage.cluster.shardCount === count && stage.isWhole();
+      stage.cluster.bootAll();
+      stage.eventually("version 4", () => {
+        return hasShards(3) && stage.cluster.control.newest.clusterVersion >= 4;
+      });
+      stage.merge(1, 2);
+      stage.eventually("a merge", () => hasShards(2));
+      const { links, source, target, worker } = pair(stage);
+      const keys = ["a", "b", "c", "d", "e", "f"];
+      for (const shard of [0, 1]) {
+        for (const key of keys) links.cache(target, key);
+        if (shard === 1) worker.stop("killed");
+        for (const key of keys) links.changed(source, key, { by: "delete" });
+        stage.split(shard);
+        stage.eventually("a split", () => hasShards(3 + shard));
+        worker.start();
+        stage.eventually("an idle link", () => worker.isIdle);
+        stage.runFor(600);
+      }
+      links.finish({ allowsGaps: false });
+    },
+  },
+  {
+    name: "link-long-key",
+    rule: "§20 a receipt completes although a read of the link log ends before the delete",
+    script(stage) {
+      const { links, source } = pair(stage);
+      for (const letter of "abcdef") {
+        const began = stage.now;
+        const isComplete = links.changed(source, letter.repeat(65_520), everywhere);
+        stage.demand(isComplete && stage.now - began < 400, "I52", "a healthy link is late");
+      }
+      links.finish({ allowsGaps: false });
+    },
+  },
+  {
+    name: "link-killed-in-partition",
+    rule: "§20 a killed worker resumes its backlog, although the link log has dropped it",
+    knobs: { ...knobs, shards: 32 },
+    script(stage) {
+      const { links, source, target, key, worker } = pair(stage);
+      target.isPartitioned = true;
+      links.changed(source, key, { by: "delete" });
+      overflowLog(links, key);
+      stage.runFor(1200);
+      worker.stop("killed");
+      links.finish({ allowsGaps: false });
+    },
+  },
+  {
+    name: "link-long-outage",
+    rule: "§20 an outage beyond trusted_outage makes the target's items stale, and keeps them",
+    script(stage) {
+      const more = { trusted_outage: "20s", ttl_grace: "10m" };
+      const { links, target, key, worker } = pair(stage, {}, { more });
+      for (const [outageMs, expected] of [
+        [1000, "HIT"],
+        [21_000, "STALE"],
+      ] as const) {
+        stopAll(stage);
+        stage.runFor(outageMs);
+        stage.cluster.bootAll();
+        stage.eventually("a whole cluster", () => stage.isWhole());
+        stage.runFor(1500);
+        stage.eventually("an idle link", () => worker.isIdle);
+        const status = links.statusOf(target, key);
+        stage.demand(status === expected, "I51", `${status} after an outage of ${outageMs} ms`);
+      }
+      links.finish({ allowsGaps: false });
+    },
+  },
+  {
     name: "link-failover",
     rule: "§20 a failover that loses unacknowledged records causes no gap",
     script(stage) {
@@ -200,8 +283,7 @@ const scripts: readonly Directed[] = [
       const { links, source, key, worker } = pair(stage);
       worker.stop("graceful");
       links.changed(source, key, { by: "delete" });
-      const long = `{${key}}`.padEnd(65_000, "x");
-      for (let count = 0; count < 18; count++) links.deleteOther(source, long);
+      overflowLog(links, key);
       links.finish({ allowsGaps: true });
     },
   },

@@ -83,9 +83,12 @@ export class LinkRecords {
     return names.length === 0 ? records : [...this.#recordsOf(names), ...records];
   }
 
-  /** Invalidates these namespaces in linked clusters, whose invalidations may have been lost. */
-  ofDistrusted(namespaces: readonly NamespaceId[]): readonly LinkRecord[] {
-    return this.#recordsOf(namespaces.flatMap((id) => this.#names(id, {})));
+  /**
+   * Makes these namespaces stale in linked clusters, as they are here: the application could not
+   * invalidate during the outage. It flushes them if acknowledged deletes may have been lost.
+   */
+  ofDistrusted(namespaces: readonly NamespaceId[], hasLostWrites: boolean): readonly LinkRecord[] {
+    return this.#recordsOf(namespaces.flatMap((id) => this.#names(id, { soft: !hasLostWrites })));
   }
 
   #namesOf({ request, recreated = [] }: Cause, records: readonly DataRecord[]): LinkedNames[] {

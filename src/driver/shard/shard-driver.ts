@@ -505,7 +505,7 @@ export class ShardDriver {
     this.#append(records, now);
     const report = staleReport(state, outage, { store: this.store, shard });
     if (report !== undefined) this.#options.submit(report, true);
-    const links = this.#links.ofDistrusted(doubtful);
+    const links = this.#links.ofDistrusted(doubtful, beganStale);
     if (links.length > 0) this.#append(links, now);
   }
 

@@ -59,6 +59,8 @@ type Follower = Listable & {
   driver: ShardDriver | undefined;
   /** The index of the next record in the copy's window. */
   next: number;
+  /** For a link, the end of the log when it was last sent events. */
+  loggedAtEvents: Sequence;
 };
 
 /** The most parts in one message. */
@@ -130,7 +132,13 @@ export class Subscription {
     const before = this.#followers.get(shard);
     if (before !== undefined) this.#due.delete(before);
     const cursor = { epoch, sequence, sent: sequence, driver: undefined, next: 0 };
-    const follower: Follower = { isListed: false, shard, reader, ...cursor };
+    const follower: Follower = {
+      isListed: false,
+      shard,
+      reader,
+      loggedAtEvents: sequence,
+      ...cursor,
+    };
     this.#followers.set(shard, follower);
     this.#due.add(follower);
   }
@@ -277,7 +285,11 @@ export class Subscription {
     follower.driver = driver;
     follower.epoch = epoch;
     follower.sequence = sequence;
-    if (!isFirst && !gap && events.length === 0) return undefined;
+    // A receipt awaits the sequence of the change, which follows its link record.
+    // ⚑ link-position-covers-change
+    const isOwed = follower.sent < Math.min(sequence, follower.loggedAtEvents);
+    if (isFirst || gap || events.length > 0) follower.loggedAtEvents = driver.replica.last();
+    else if (!isOwed) return undefined;
     follower.sent = sequence;
     return newsOf(follower, { events, gap, slots: isFirst ? driver.record?.slots : undefined });
   }

@@ -27,7 +27,10 @@ const eventOverheadBytes = 32;
 export function isInHistory(driver: ShardDriver, { epoch, sequence }: LinkPosition): boolean {
   // ⚑ link-first-start-is-gap
   if (epoch === 0) return false;
-  if (isReplaced(epoch, driver.record)) return false;
+  // A shard that is split off may get an id that a merge freed, but has its parent's history.
+  // ⚑ link-split-keeps-history
+  const isInherited = driver.replica.sharedWith(epoch, sequence) !== undefined;
+  if (isReplaced(epoch, driver.record) && !isInherited) return false;
   // ⚑ link-lost-history-is-gap
   return sequence <= driver.replica.last() && !driver.replica.lost(sequence);
 }

@@ -63,7 +63,7 @@ export class SimLinkWorker {
       this.#fetchMap(process);
       for (const link of process.links) link.tick();
     });
-    this.#every(process, saveMs, () => this.#save(process, false));
+    this.#every(process, saveMs, () => this.#save(process));
     this.#fetchMap(process);
   }
 
@@ -73,11 +73,11 @@ export class SimLinkWorker {
     this.#process = undefined;
     process.isAlive = false;
     for (const link of process.links) link.close();
-    if (how === "graceful") this.#save(process, true);
+    if (how === "graceful") this.#save(process);
   }
 
-  #save({ links }: Process, withBacklog: boolean): void {
-    for (const link of links) this.saved.set(link.name, link.saved(withBacklog));
+  #save({ links }: Process): void {
+    for (const link of links) this.saved.set(link.name, link.saved());
   }
 
   #every(process: Process, ms: number, work: () => void): void {
