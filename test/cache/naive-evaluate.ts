@@ -18,7 +18,7 @@ export type RuledModel = Pick<NaiveShard, "dedupe" | "countOf" | "items" | "live
 };
 type RuledNamespace = Omit<NaiveNamespace, "order">;
 
-type Moment = { readonly now: number; readonly last: number };
+type Moment = { readonly now: number; readonly last: number; readonly clusterVersion: number };
 type Situation = {
   readonly model: RuledModel;
   readonly namespace: RuledNamespace;
@@ -79,6 +79,7 @@ function expectedSet(
     return { kind: "answer", status: "CONDITION_NOT_MET", version: live?.version ?? 0 };
   }
   const { condition } = request;
+  const marksLoads = namespace.config.eviction === "none" && at.clusterVersion >= 4;
   const expiresAt = expiry(situation, request.ttl);
   return stored(
     situation,
@@ -93,6 +94,7 @@ function expectedSet(
       graceMs: request.graceMs ?? namespace.config.ttlGraceMs,
       sourceVersion:
         condition.kind === "source-version" ? condition.version : (live?.sourceVersion ?? 0),
+      isLoaded: marksLoads && request.loadStamp !== undefined ? true : undefined,
       insync: isInsync(situation, request.writeConcern, live !== undefined),
     },
   );
@@ -121,6 +123,7 @@ function expectedIncrement(
       tags: live?.tags ?? [],
       graceMs: live?.graceMs ?? namespace.config.ttlGraceMs,
       sourceVersion: live?.sourceVersion ?? 0,
+      isLoaded: live?.isLoaded,
       insync: isInsync(situation, request.writeConcern, live !== undefined),
     },
   );

@@ -15,6 +15,8 @@ export type NaiveItem = {
   tags: readonly string[];
   graceMs: number;
   sourceVersion: number;
+  /** Whether a load stored it in a namespace that never evicts. */
+  isLoaded: true | undefined;
   insync: boolean;
 };
 
@@ -53,10 +55,10 @@ export type Expected =
 
 /** Eight classes to a power of two, found by looking at them all. */
 export function naiveFootprint(
-  item: Pick<NaiveItem, "key" | "value" | "tags" | "graceMs" | "sourceVersion">,
+  item: Pick<NaiveItem, "key" | "value" | "tags" | "graceMs" | "sourceVersion" | "isLoaded">,
 ): number {
   const tags = item.tags.reduce((sum, tag) => sum + 2 + Buffer.byteLength(tag), 0);
-  const rare = item.graceMs > 0 || item.sourceVersion > 0 ? 12 : 0;
+  const rare = item.graceMs > 0 || item.sourceVersion > 0 || item.isLoaded ? 12 : 0;
   const extras = item.tags.length > 0 ? 20 + tags : rare;
   const content = 32 + Buffer.byteLength(item.key) + Buffer.byteLength(item.value) + extras;
   for (let unit = 1; ; unit *= 2) {

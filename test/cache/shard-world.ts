@@ -45,6 +45,7 @@ export class ShardWorld {
   now = 1000;
   /** Whether the backup learns late what is acknowledged: it then holds dead items for longer. */
   readonly #lagging: boolean;
+  readonly #clusterVersion: ClusterVersion;
   #configVersion = 10;
   #nextNamespace = 1;
   readonly #buckets = new Set<number>();
@@ -52,6 +53,7 @@ export class ShardWorld {
   constructor(options: { readonly lagging: boolean; readonly clusterVersion?: ClusterVersion }) {
     this.#lagging = options.lagging;
     const { clusterVersion = spokenVersions.newest } = options;
+    this.#clusterVersion = clusterVersion;
     for (const engine of [this.engine, this.#other]) engine.speak(clusterVersion);
     this.log({ kind: "epoch", epoch: epoch(1) });
     for (const name of namespaceNames) this.#create(name);
@@ -178,7 +180,8 @@ export class ShardWorld {
   }
 
   #mutate(request: MutationRequest): void {
-    const expected = expectedOf(this.model, request, { now: this.now, last: this.last });
+    const at = { now: this.now, last: this.last, clusterVersion: this.#clusterVersion };
+    const expected = expectedOf(this.model, request, at);
     const context = { now: shardTime(this.now), last: sequence(this.last) };
     const before = this.primary.digest(context.now);
     const actual = this.primary.evaluate(request, context);
@@ -317,6 +320,7 @@ export class ShardWorld {
       value: fromUtf8(record.value),
       version: at,
       ...{ expiresAt, stamp, tags, graceMs, sourceVersion, insync },
+      isLoaded: record.isLoaded ? true : undefined,
     });
   }
 
