@@ -317,8 +317,11 @@ export class ShardState {
       const item = this.#add(namespace, key, hash, fields, version);
       if (!this.isPage(namespace, item)) namespace.order.seed(item, frequency);
     } else {
+      const wasLasting = this.items.expiresAt(present) === 0;
       const item = this.#replace(namespace, present, key, hash, fields, version);
-      if (!this.isPage(namespace, item)) namespace.order.hit(item);
+      // A repeated item keeps its rank, but volatile orders must learn of a TTL that came or went.
+      const hasChanged = wasLasting !== (this.items.expiresAt(item) === 0);
+      if (hasChanged && !this.isPage(namespace, item)) namespace.order.hit(item);
     }
   }
 
