@@ -13,7 +13,7 @@ import type { Metrics } from "../../ports/metrics.js";
 import type { PeerTransport } from "../../ports/peer-transport.js";
 import { partOf } from "../shard/config-records.js";
 import type { ShardDriver } from "../shard/shard-driver.js";
-import { type MemoryMessage, memoryMessage } from "./messages.js";
+import { type Grant, type MemoryMessage, memoryMessage } from "./messages.js";
 import { ReadSharing } from "./read-sharing.js";
 import { RoomAccounts } from "./room-accounts.js";
 import { type NodeContents, RoomGrants } from "./room-grants.js";
@@ -31,6 +31,8 @@ export type MemoryDriverOptions = {
   readonly logger: Logger;
   readonly metrics: Metrics;
   readonly wake: () => void;
+  /** Lets a replica send what it can at the end of this turn. */
+  readonly drainSoon: (driver: ShardDriver) => void;
   /** See `Recoveries.replayedBytes`. */
   readonly replayedBytes: () => number | undefined;
 };
@@ -144,11 +146,24 @@ export class MemoryDriver {
     const { self, wake } = this.#options;
     // It is for an earlier process of this node (I15).
     if (message.to !== self.incarnation) return;
-    if (message.kind === "report") this.#grants.receive(from, message, now);
-    else if (this.accounts.receive(from, message)) this.isRoomGranted = true;
-    const isDone =
-      message.kind === "report" ? from === self.node : !message.wantsAnswer && !this.isRoomGranted;
-    if (!isDone) wake();
+    if (message.kind === "grant") {
+      this.#takeGrant(from, message);
+      return;
+    }
+    this.#grants.receive(from, message, now);
+    if (from !== self.node) wake();
+  }
+
+  #takeGrant(from: NodeId, grant: Grant): void {
+    const { accounts } = this;
+    const paused = accounts.pausedOn(from);
+    if (accounts.receive(from, grant)) this.isRoomGranted = true;
+    // Nothing else would continue their catch-ups before the next tick.
+    for (const shard of paused) {
+      const driver = this.#drivers.get(shard);
+      if (driver !== undefined && !accounts.isPaused(from, shard)) this.#options.drainSoon(driver);
+    }
+    if (grant.wantsAnswer || this.isRoomGranted || paused.length > 0) this.#options.wake();
   }
 
   #send(to: NodeId, message: MemoryMessage): void {

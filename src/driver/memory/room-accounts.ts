@@ -65,6 +65,14 @@ export class RoomAccounts {
     return paused.includes(shard) || (report < link.listedFrom && !link.account.isSilent);
   }
 
+  /** The shards for which that is so. */
+  pausedOn(node: NodeId): readonly ShardId[] {
+    const link = this.#links.get(node);
+    if (link === undefined) return [];
+    const { report = 0, paused = [] } = link.grant ?? {};
+    return report < link.listedFrom ? link.stores.map(({ shard }) => shard) : paused;
+  }
+
   /** Follows a change of the replicas here, or of their records. */
   configure(replicas: Iterable<LocalReplica>): void {
     const links = new Map<NodeId, Link>();

@@ -127,7 +127,8 @@ export class ShardTable {
   constructor(options: ShardTableOptions) {
     this.#options = options;
     const replayedBytes = () => this.journals.recoveries.replayedBytes();
-    this.memory = new MemoryDriver({ ...options, replayedBytes }, this.#drivers);
+    const drainSoon = (driver: ShardDriver): void => this.#dirty.add(driver);
+    this.memory = new MemoryDriver({ ...options, replayedBytes, drainSoon }, this.#drivers);
     const { allowances, accounts } = this.memory;
     this.#pacer.isPaused = (node, shard) => accounts.isPaused(node, shard);
     this.#frames = new PairFrames(options.self, options.transport, allowances);
@@ -137,7 +138,7 @@ export class ShardTable {
       frames: this.#frames,
       allowances,
       drain: this.#drain,
-      drainSoon: (driver) => this.#dirty.add(driver),
+      drainSoon,
       onDropped: (shard, items) => this.#reports.noteDroppedItems(shard, items),
     });
     this.room = new Evictor(options.engine, this.#drivers, this.memory);
