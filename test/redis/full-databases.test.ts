@@ -51,7 +51,11 @@ it.each([
   [24, { durable: "true" }],
 ])("never makes database %i with %j evict", async (db, config) => {
   const redis = await database(db, { ...config, eviction: "none", max_bytes: "1mb" });
-  await expect(redis.config("SET", "maxmemory-policy", "allkeys-lru")).rejects.toThrow(/queues/);
+  for (const policy of ["allkeys-lru", "allkeys-lfu", "volatile-lru", "VOLATILE-TTL"]) {
+    await expect(redis.config("SET", "maxmemory-policy", policy)).rejects.toThrow(/queues/);
+  }
+  await node.client().config("SET", "maxmemory-policy", "allkeys-lru");
+  await node.client().config("SET", "maxmemory-policy", "allkeys-lfu");
   expect(await redis.config("SET", "maxmemory-policy", "noeviction")).toBe("OK");
   expect(await evictionOf(`n${db}`)).toBe("none");
 });

@@ -346,6 +346,31 @@ it("lets a writer choose keyspace events and confirm other settings, all or noth
   expect(await writer.call("CONFIG", "GET", "notify-keyspace-events")).toContain("xE");
 });
 
+it("lets only a database's operator change its maxmemory-policy", async () => {
+  const setting = "maxmemory-policy";
+  using root = await cluster.redis(tokens.get("root"));
+  const policyOf = async (database: number) => {
+    await root.call("SELECT", database);
+    return await root.call("CONFIG", "GET", setting);
+  };
+  const set = async (who: Who, policy: string) => {
+    using client = await cluster.redis(tokens.get(who));
+    return await client.call("CONFIG", "SET", setting, policy);
+  };
+  for (const who of ["reader", "writer", "all-writer"] as const) {
+    expect(await set(who, "volatile-lru"), who).toMatch(/^-NOPERM/);
+  }
+  expect(await set("writer", "ALLKEYS-LFU")).toBe("OK");
+  using other = await cluster.redis(await cluster.user("two", ["operator default", "writer shop"]));
+  expect(await other.call("SELECT", databases.shop)).toBe("OK");
+  expect(await other.call("CONFIG", "SET", setting, "volatile-lru")).toMatch(/^-NOPERM/);
+  expect(await policyOf(0)).toEqual([setting, "allkeys-lfu"]);
+  expect(await set("own-operator", "volatile-lru")).toBe("OK");
+  expect(await policyOf(0)).toEqual([setting, "volatile-lru"]);
+  expect(await policyOf(databases.shop)).toEqual([setting, "allkeys-lfu"]);
+  expect(await set("operator", "allkeys-lfu")).toBe("OK");
+});
+
 it("checks all databases of a request before its first effect", async () => {
   const token = await cluster.user("two-roles", ["writer default", "reader shop"]);
   using client = await cluster.redis(token);

@@ -1,0 +1,53 @@
+// Which items a checkpoint may leave out, and what a catch-up changes about that.
+import { expect, it } from "vitest";
+import { fromUtf8, utf8 } from "../../src/base/bytes.js";
+import { sequence } from "../../src/model/ids.js";
+import { isPageKey } from "../../src/model/page-key.js";
+import type { ItemClass } from "../../src/model/shard-store.js";
+import { LoneShard } from "./lone-shard.js";
+import { setRequest, touchRequest } from "./requests.js";
+import { textSteps } from "./text-steps.js";
+
+const policies = ["volatile-lru", "volatile-lfu"] as const;
+
+/** Writes a collection that has pages. */
+function addNotes(shard: LoneShard, key: string, notes: number): void {
+  const rest = { isRead: false, writeConcern: undefined, identity: undefined };
+  for (let note = 0; note < notes; note++) {
+    const call = utf8(`note ${note} ${key}`);
+    shard.send({ kind: "step", namespace: "n", key: utf8(key), call, ...rest });
+  }
+}
+
+function classOf({ store }: LoneShard, only: ItemClass) {
+  const { items } = store.walkAll(0, Number.POSITIVE_INFINITY, undefined, only);
+  const all = [...items].map(({ key }) => key);
+  const keys = all.filter((key) => !isPageKey(key)).map((key) => fromUtf8(key));
+  return { keys: keys.sort(), pages: all.length - keys.length };
+}
+
+it.each(policies)("keeps items without a TTL and their pages under %s", (eviction) => {
+  const shard = new LoneShard({ steps: textSteps, config: { config: { eviction } } });
+  shard.send(setRequest("lasting", "v"));
+  shard.send(setRequest("expiring", "v", { ttl: 60_000 }));
+  addNotes(shard, "lasting-notes", 10);
+  addNotes(shard, "expiring-notes", 4);
+  shard.send(touchRequest("expiring-notes", { ttl: 60_000 }));
+  const lasting = { keys: ["lasting", "lasting-notes"], pages: 4 };
+  expect(classOf(shard, "unevictable")).toEqual(lasting);
+  expect(classOf(shard, "evictable")).toEqual({ keys: ["expiring", "expiring-notes"], pages: 2 });
+  shard.store.dropEvictableCollections();
+  shard.store.sweep(sequence(shard.last), 100);
+  expect(classOf(shard, "unevictable")).toEqual(lasting);
+  expect(classOf(shard, "evictable").keys).toEqual(["expiring"]);
+});
+
+it.each(policies)("evicts an item that a catch-up repeats with a TTL under %s", (eviction) => {
+  const options = { config: { config: { eviction, maxItems: 2 } } };
+  const [primary, replica] = [new LoneShard(options), new LoneShard(options)];
+  for (const shard of [primary, replica]) for (const key of "ab") shard.send(setRequest(key, "v"));
+  primary.send(touchRequest("b", { ttl: 60_000 }));
+  replica.store.seed(primary.store.walk(0, Number.POSITIVE_INFINITY).items);
+  replica.send(setRequest("c", "v"));
+  expect(replica.present([..."abc"])).toEqual([..."ac"]);
+});

@@ -1,0 +1,64 @@
+// Reports and grants between primaries and a node, over links of several latencies.
+import { expect, it } from "vitest";
+import { instant } from "../../src/base/time.js";
+import { RoomAccounts } from "../../src/driver/memory/room-accounts.js";
+import { RoomGrants } from "../../src/driver/memory/room-grants.js";
+import { incarnation, type NodeId, nodeId, shardId } from "../../src/model/ids.js";
+import type { RoomAccount } from "../../src/model/memory/room.js";
+import type { Shard } from "../../src/model/shard-map.js";
+
+const capacity = 1_000_000;
+const stepMs = 25;
+const memberOf = (name: string) => ({ node: nodeId(name), incarnation: incarnation(1) });
+const far = memberOf("far");
+
+/** Three primaries with a backup on one node. The first uses all the room that it is granted. */
+function fill(roundTripMs: number): { readonly bytes: number; readonly wasSilent: boolean } {
+  let now = instant(0);
+  const inFlight: { readonly at: number; readonly deliver: () => void }[] = [];
+  const post = (deliver: () => void) => inFlight.push({ at: now + roundTripMs / 2, deliver });
+  const receivers = new Map<NodeId, RoomAccounts>();
+  const grants = new RoomGrants(far, (to, grant) => {
+    post(() => receivers.get(to)?.receive(far.node, grant));
+  });
+  const primaries = ["a", "b", "c"].map((name, at) => {
+    const [self, shard] = [memberOf(name), shardId(at)];
+    const accounts = new RoomAccounts(self, (to, report) => {
+      if (to === far.node) post(() => grants.receive(self.node, report, now));
+    });
+    receivers.set(self.node, accounts);
+    const charged: RoomAccount[] = [];
+    const usage = () => {
+      const bytes = charged[0]?.grown ?? 0;
+      return { bytes, pool: { bytes, hot: 0 }, fixed: { bytes: 0, hot: 0 }, poolPinned: 0 };
+    };
+    const record = { primary: self, backups: [far], joining: [] } as unknown as Shard;
+    const chargeTo = (given: readonly RoomAccount[]) => void charged.push(...given);
+    accounts.configure([{ record, store: { shard, usage, chargeTo } }]);
+    return { self, shard, accounts, usage, account: charged[0] as RoomAccount };
+  });
+  const writer = primaries[0]?.account as RoomAccount;
+  let wasSilent = false;
+  for (; now < 30_000; now = instant(now + stepMs)) {
+    while ((inFlight[0]?.at ?? Number.POSITIVE_INFINITY) <= now) inFlight.shift()?.deliver();
+    if (now > 2000) writer.grown += Math.max(0, Math.min(2000, writer.room));
+    for (const { accounts, account } of primaries) {
+      accounts.tick(now);
+      accounts.settle(now);
+      wasSilent ||= account.isSilent;
+    }
+    const replicas = primaries.map(({ self, shard, usage }) => {
+      const state = { usage: usage(), isComplete: true };
+      return { shard, primary: self.node, ...state, slots: 100, reserved: 0 };
+    });
+    grants.settle({ capacity, bytesHere: writer.grown, replicas }, now);
+  }
+  return { bytes: writer.grown, wasSilent };
+}
+
+it.each([50, 300, 450])("gives idle primaries' room to a busy one, %i ms away and back", (ms) => {
+  const { bytes, wasSilent } = fill(ms);
+  expect(wasSilent).toBe(false);
+  expect(bytes).toBeGreaterThan(0.85 * capacity);
+  expect(bytes).toBeLessThanOrEqual(0.9 * capacity);
+});
