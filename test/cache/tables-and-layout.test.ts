@@ -47,7 +47,7 @@ describe("the footprint", () => {
       fc.property(text(), text(), tags, fc.nat(1), (key, value, tags, graceMs) => {
         const rare = graceMs > 0;
         const lengths = { key: utf8(key).length, value: utf8(value).length, tags, rare };
-        const item = { key, value, tags, graceMs, sourceVersion: 0 };
+        const item = { key, value, tags, graceMs, sourceVersion: 0, isLoaded: undefined };
         expect(footprintOf(lengths)).toBe(naiveFootprint(item));
         expect(utf8Length(value)).toBe(utf8(value).length);
       }),

@@ -50,6 +50,10 @@ export class Copies {
     this.#beginEpoch();
   }
 
+  get clusterVersion(): number {
+    return this.#spare.clusterVersion;
+  }
+
   get primary(): ShardStore {
     return this.#primary.store;
   }

@@ -8,12 +8,14 @@ import type { FuzzLimits } from "./fuzz-model.js";
 
 export class FuzzNode {
   readonly engine: CacheEngine;
+  readonly clusterVersion: ClusterVersion;
   isStarved = false;
 
   /** @param pageBytes small pages are asked for, filled and given back more often */
   constructor(limits: FuzzLimits, pageBytes: number, clusterVersion: ClusterVersion) {
     const allocate = (bytes: number) => (this.isStarved ? undefined : new ArrayBuffer(bytes));
     this.engine = createCacheEngine({ limits, memory: { pageBytes, allocate } });
+    this.clusterVersion = clusterVersion;
     this.engine.speak(clusterVersion);
   }
 

@@ -138,7 +138,8 @@ export class FuzzShard {
     const { copies, model } = this;
     this.lastRequest = request;
     const moment = { now: copies.now as ShardTime, last: copies.last as Sequence };
-    const expected = expectedOf(model, request, moment);
+    const { clusterVersion } = copies;
+    const expected = expectedOf(model, request, { ...moment, clusterVersion });
     const plain = decidedPlainly(copies.primary, request, moment);
     const evaluation = copies.primary.evaluate(request, moment);
     if (plain !== undefined) {

@@ -133,7 +133,8 @@ export function judgeEvaluation(
 export function itemOf(record: SetRecord): Put {
   const { namespace, expiresAt, stamp, tags, graceMs, sourceVersion, insync } = record;
   const names = { namespace, key: text(record.key), value: text(record.value) };
-  return { ...names, expiresAt, stamp, tags, graceMs, sourceVersion, insync };
+  const isLoaded = record.isLoaded ? true : undefined;
+  return { ...names, expiresAt, stamp, tags, graceMs, sourceVersion, isLoaded, insync };
 }
 
 /** Bytes as text, one character a byte. */
