@@ -6,7 +6,7 @@ import { after, type Instant, longAgo } from "../base/time.js";
 import { type NamespaceRecord, readModeOf } from "../control/state/control-state.js";
 import type { ShardFastPath } from "../driver/shard/fast-path.js";
 import type { ShardTable } from "../driver/shard/shard-table.js";
-import type { DataRequest } from "../model/data-request.js";
+import { type DataRequest, isRead } from "../model/data-request.js";
 import type { MapVersion, NamespaceId, Slot } from "../model/ids.js";
 import { limits } from "../model/limits.js";
 import type { ReadMode } from "../model/namespace-config.js";
@@ -167,6 +167,8 @@ export class FastPath {
     if (node.state !== this.#state) this.#followState();
     const route = this.routeOf(request.namespace);
     if (route?.isDirect !== true) return undefined;
+    // The service gives a read its namespace's mode, which makes the session remember it.
+    if (route.readMode === "session" && isRead(request)) return undefined;
     const now = node.clock.now();
     const deadline = after(now, limits.defaultDeadlineMs);
     const call = new DirectCall(now, deadline, after(now, limits.longDeadlineMs));
