@@ -100,6 +100,7 @@ export const metricHelp: Readonly<Record<string, string>> = {
 export const plainTotals: readonly string[] = [
   "holdfast_forwards_total",
   "holdfast_invalid_items_dropped_total",
+  "holdfast_journal_errors_total",
   "holdfast_log_lines_lost_total",
   "holdfast_raft_snapshots_total",
   "holdfast_raft_syncs_total",
