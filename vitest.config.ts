@@ -28,7 +28,7 @@ const longFiles = {
     "test/queues/**/*.test.ts",
     "test/link/link-worker.test.ts",
     "test/server/{documented-fields,local-cluster,processes,reload}.test.ts",
-    "test/redis/{like-redis,large-steps}.test.ts",
+    "test/redis/{like-redis,large-steps,rejected-requests}.test.ts",
     "test/sdk/{reconnect,unreachable-addresses}.test.ts",
     "test/redis/differential/*.test.ts",
     "test/simulation/live-smoke.test.ts",

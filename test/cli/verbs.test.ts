@@ -34,6 +34,7 @@ describe("status and node list", () => {
       "nextVersion",
       "nextVersionWaitsFor",
       "lostVotes",
+      "redisRejections",
     ]);
     expect(json).toMatchObject({
       leader: "n1",

@@ -145,10 +145,14 @@ describe.skipIf(!hasHelm)("the chart (needs helm in PATH or HELM_BIN)", () => {
     expect(() => chartText(installation)).toThrow(complaint);
   });
 
-  it("gives the longest name valid objects and nodes, none of which another release has", () => {
-    const release = "a".repeat(52);
+  it.each([
+    [52, false],
+    [47, true],
+  ])("gives a name of %i characters valid, unique objects (link: %s)", (length, isLinked) => {
+    const release = "a".repeat(length);
+    const set = (everything.set ?? []).filter((one) => isLinked || !one.startsWith("link."));
     const names = ["one", "two"].flatMap((namespace) =>
-      chartObjects({ ...everything, release, namespace }).map(({ kind, metadata }) => {
+      chartObjects({ ...everything, set, release, namespace }).map(({ kind, metadata }) => {
         if (!kind.startsWith("Cluster")) expect(metadata?.name?.length).toBeLessThanOrEqual(63);
         return `${kind} ${metadata?.namespace} ${metadata?.name}`;
       }),
@@ -175,13 +179,13 @@ describe.skipIf(!hasHelm)("the chart (needs helm in PATH or HELM_BIN)", () => {
     expect(chartText({ set })).not.toMatch(/ClusterRole|Secret|HTTPS/);
   });
 
-  it("lets nodes, controller and Prometheus through its network policy, and nobody else", () => {
+  it("lets its own pods and Prometheus through its network policy, and nobody else", () => {
     const flags = [...(everything.flags ?? []), "--set-json", "networkPolicy.clients=[]"];
     const objects = chartObjects({ ...everything, flags });
     const own = {
       key: "app",
       operator: "In",
-      values: ["cache", "cache-controller", "cache-policy"],
+      values: ["cache", "cache-controller", "cache-link", "cache-policy"],
     };
     expect(objectOf<NetworkPolicy>(objects, "NetworkPolicy").spec?.ingress).toEqual([
       { from: [{ podSelector: { matchExpressions: [own] } }] },

@@ -17,7 +17,9 @@ const api = { token: "t", api: "http://127.0.0.1:1" };
 /** A queue whose requests never leave the process. `failures` are the first responses. */
 function queueOf(options: TargetOptions, againMs: number, failures: ResponseInit[] = []) {
   const requests: { second: number; tags: string[] | "all" }[] = [];
-  vi.stubGlobal("fetch", (_url: string, { body = "{}" }: { body?: string }) => {
+  vi.stubGlobal("fetch", (url: string, { body = "{}" }: { body?: string }) => {
+    // A client of an earlier test file in this process may still be retrying.
+    if (!String(url).startsWith(`${api.api}/`)) return Promise.reject(new Error("not the target"));
     const second = Math.floor((Date.now() - start) / 1000);
     requests.push({ second, tags: JSON.parse(body).tags ?? "all" });
     return Promise.resolve(new Response(null, failures.shift()));

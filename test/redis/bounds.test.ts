@@ -80,9 +80,12 @@ it("cuts off a subscriber that does not read, and the others hear everything", a
   await eventually(() => expect(said.isClosed).toBe(true));
 });
 
-it("refuses a reply that would be too long for one message, whatever asked for it", async () => {
+it("serves a reply longer than one message, and rejects one beyond the limit", async () => {
   await redis.set("large", Buffer.alloc(6 * mib, "v"));
-  await expect(redis.mget("large", "large", "large")).rejects.toThrow("ask for less at once");
+  const values = await redis.mgetBuffer("large", "large", "large");
+  expect(values.map((value) => value?.length)).toEqual([6 * mib, 6 * mib, 6 * mib]);
+  const tooMany = Array(Math.ceil(limits.respLongReplyBytesMax / (6 * mib))).fill("large");
+  await expect(redis.mgetBuffer(...tooMany)).rejects.toThrow("ask for less at once");
   expect(await redis.strlen("large")).toBe(6 * mib);
   await redis.del("large");
 });

@@ -52,6 +52,9 @@ describe("cachectl cluster", () => {
           auto_balance: true,
           auto_split: true,
           return_wait: 120_000,
+          journal: "written",
+          recovery_timeout: 120_000,
+          links: null,
         },
       });
     });
