@@ -16,6 +16,7 @@ export const guarantees: Readonly<Record<InvariantName, string>> = {
   "map-stream": "clients see shard maps in order",
   corruption: "a damaged store is rejected, and an intact one accepted",
   deadline: "SDK calls end by their deadline",
+  livelock: "no process works without end",
   crash: "no process exits without a fault",
   I1: "a Raft term has at most one leader",
   I2: "all nodes commit the same Raft entries",

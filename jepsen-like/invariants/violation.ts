@@ -21,6 +21,8 @@ export type InvariantName =
   | "map-stream"
   /** An operation of the SDK outlived its deadline. */
   | "deadline"
+  /** Work goes on without end while hardly any time passes. */
+  | "livelock"
   /** A process ended by itself without a fault. */
   | "crash";
 

@@ -43,6 +43,13 @@ function quietNetwork(scheduler: Scheduler) {
 const message = (text: string): PeerMessage => ({ kind: "raft", payload: utf8(text) });
 
 describe("scheduler", () => {
+  it("fails on events that never let time pass", () => {
+    const scheduler = new Scheduler();
+    const again = (): void => void scheduler.after(0, again);
+    again();
+    expect(() => scheduler.runUntil(1)).toThrow("livelock");
+  });
+
   it("runs events in the order of time, and ties in the order of scheduling", () => {
     const scheduler = new Scheduler();
     const seen: string[] = [];

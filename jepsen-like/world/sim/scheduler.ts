@@ -1,7 +1,11 @@
 // Virtual time: a heap of events that run one after the other. Nothing else in the simulated world
 // keeps time, and nothing in it ever waits.
 
+import { Violation } from "../../invariants/violation.js";
 import { MinHeap } from "./min-heap.js";
+
+/** So many events within one virtual millisecond are a livelock. */
+const burstSteps = 1 << 19;
 
 /** An event that can be cancelled. */
 export type ScheduledEvent = {
@@ -16,6 +20,7 @@ export class Scheduler {
   #now = 0;
   #order = 0;
   #steps = 0;
+  #burstBegan = 0;
   readonly #heap = new MinHeap<ScheduledEvent>(
     (a, b) => a.at < b.at || (a.at === b.at && a.order < b.order),
   );
@@ -77,7 +82,11 @@ export class Scheduler {
   #run(event: ScheduledEvent, work: () => void): void {
     this.#now = Math.max(this.#now, event.at);
     event.work = undefined;
-    this.#steps++;
+    if (++this.#steps % burstSteps === 0) {
+      if (this.#now - this.#burstBegan < 1)
+        throw new Violation("livelock", `${burstSteps} events within a millisecond`);
+      this.#burstBegan = this.#now;
+    }
     work();
   }
 }

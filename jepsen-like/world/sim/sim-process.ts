@@ -4,6 +4,7 @@
 import type { Random } from "../../../src/base/random.js";
 import { RingBuffer } from "../../../src/base/ring-buffer.js";
 import type { PeerMessageKind } from "../../../src/ports/peer-transport.js";
+import { Violation } from "../../invariants/violation.js";
 import type { Scheduler } from "./scheduler.js";
 
 /** The cause of a piece of work: a peer's message by its kind, or another event. */
@@ -14,6 +15,9 @@ type Backlog = "by-time" | "timers-first" | "messages-first";
 
 /** How long a process takes, in virtual milliseconds, for each piece of a backlog. */
 const backlogStepMs = 0.01;
+
+/** The most turns that one event may cause while no time passes. */
+const turnsMax = 20_000;
 
 type Wake = { readonly reason: WakeReason; readonly work: () => void };
 
@@ -192,7 +196,10 @@ export class SimProcess {
     try {
       this.#observer.began(reason);
       work();
-      for (let next = this.#soon.shift(); next !== undefined; next = this.#soon.shift()) next();
+      for (let turns = 0; this.#soon.length > 0; turns++) {
+        if (turns === turnsMax) throw new Violation("livelock", `${turns} turns after one event`);
+        this.#soon.shift()?.();
+      }
     } catch (error) {
       if (!(error instanceof ProcessDied)) throw error;
     } finally {

@@ -163,7 +163,8 @@ export class MemoryDriver {
       const driver = this.#drivers.get(shard);
       if (driver !== undefined && !accounts.isPaused(from, shard)) this.#options.drainSoon(driver);
     }
-    if (grant.wantsAnswer || this.isRoomGranted || paused.length > 0) this.#options.wake();
+    const hasWork = this.isRoomGranted || accounts.hasDebt || paused.length > 0;
+    if (grant.wantsAnswer || hasWork) this.#options.wake();
   }
 
   #send(to: NodeId, message: MemoryMessage): void {

@@ -31,7 +31,7 @@ class Link {
   /** The first report that wants an answer and has none, and when it was sent. */
   asked = 0;
   unansweredSince: Instant | undefined = undefined;
-  sent = { at: longAgo, grown: 0, evicted: 0, wanted: 0, room: 0, debt: 0 };
+  sent = { at: longAgo, grown: 0, evicted: 0, wanted: 0, room: 0 };
   due: "report" | "confirmation" | undefined = "report";
 
   constructor(member: Member, firstReport: number) {
@@ -109,27 +109,27 @@ export class RoomAccounts {
     for (const { account } of this.#links.values()) account.wanted = 0;
   }
 
-  /** Returns whether a waiting write may fit now, or there is something else to do. */
+  /** Returns whether a waiting write may fit now. */
   receive(from: NodeId, grant: Grant): boolean {
     const link = this.#links.get(from);
     if (link?.member.incarnation !== grant.from || grant.report < link.firstReport) return false;
     if (grant.number <= (link.grant?.number ?? 0)) return false;
     const { account } = link;
-    const [before, wasPaused] = [account.terms, (link.grant?.paused.length ?? 0) > 0];
+    const before = account.terms;
     link.grant = grant;
     account.terms = grant.terms;
     account.isSilent = false;
     account.isStuck = false;
     link.sent.room = account.room;
-    link.sent.debt = account.debt;
     if (grant.report >= link.asked) link.unansweredSince = undefined;
     if (grant.wantsAnswer) link.due ??= "confirmation";
-    const { limit, isFull, evictsFixed, defersToPeer } = grant.terms;
+    const { limit, isFull, evictsFrom, evictsFixed, defersToPeer } = grant.terms;
     const isOther =
+      (account.wanted >= evictsFrom && account.wanted < before.evictsFrom) ||
       isFull !== before.isFull ||
       evictsFixed !== before.evictsFixed ||
       defersToPeer !== before.defersToPeer;
-    return limit > before.limit || isOther || account.debt > 0 || wasPaused;
+    return limit > before.limit || isOther;
   }
 
   tick(now: Instant): void {
@@ -158,10 +158,10 @@ export class RoomAccounts {
 
   #report(link: Link, wantsAnswer: boolean, now: Instant): void {
     const { account, member, sent } = link;
-    const { grown, pinned, wanted, evicted, room, debt } = account;
+    const { grown, pinned, wanted, evicted, room } = account;
     const number = ++this.#reports;
     link.due = undefined;
-    link.sent = { at: now, grown, evicted, wanted, room, debt };
+    link.sent = { at: now, grown, evicted, wanted, room };
     if (wantsAnswer && link.unansweredSince === undefined) {
       link.asked = number;
       link.unansweredSince = now;
@@ -188,7 +188,8 @@ function shardsOf({ stores }: Link): string {
 
 function isWorthReporting({ account, sent }: Link): boolean {
   const least = account.terms.capacity * reportedPart;
-  if (account.wanted > sent.wanted || (sent.debt > 0 && account.room >= 0)) return true;
-  if (account.evicted - sent.evicted > least) return true;
+  if (account.wanted > sent.wanted || (sent.room < 0 && account.room >= 0)) return true;
+  // The attempts of a waiting write count too, although they have evicted nothing.
+  if (account.wanted === 0 && account.evicted - sent.evicted > least) return true;
   return Math.abs(account.grown - sent.grown) > Math.max(least, Math.min(8 * least, sent.room / 4));
 }

@@ -11,6 +11,12 @@ import type { ShardDriver } from "./shard-driver.js";
 /** The most evictions for shrunk budgets in one tick, which take a few milliseconds. */
 const trimsPerTick = 2000;
 
+/**
+ * The most retries in a row that grants cause in one tick without ending a wait. A retry can cause
+ * a report, and thus the next grant.
+ */
+const futileRetriesMax = 8;
+
 /** Milliseconds after the last change in which more shards may bring their shares. */
 const overdraftMs = 30_000;
 
@@ -23,6 +29,7 @@ export class Evictor {
   readonly #drivers: ReadonlyMap<ShardId, ShardDriver>;
   /** Whether writes that wait for room may try again: items have left, or some time has passed. */
   #isRoomMade = false;
+  #futileRetries = 0;
   /** undefined = there is no overdraft. */
   #overdraftsEnd: Instant | undefined;
 
@@ -58,6 +65,7 @@ export class Evictor {
 
   tick(now: Instant): void {
     this.trims.left = trimsPerTick;
+    this.#futileRetries = 0;
     this.waits.expire(now);
     this.#isRoomMade = this.waits.length > 0;
     if (!this.#isRoomMade) this.#memory.accounts.forgetWishes();
@@ -67,7 +75,8 @@ export class Evictor {
   settle(now: Instant): void {
     const memory = this.#memory;
     memory.settle(now);
-    this.#isRoomMade ||= memory.isRoomGranted && this.waits.length > 0;
+    const mayRetry = this.waits.length > 0 && this.#futileRetries < futileRetriesMax;
+    this.#isRoomMade ||= memory.isRoomGranted && mayRetry;
     memory.isRoomGranted = false;
     if (!this.#mustEvict() && this.waits.length === 0) return;
     this.#makeRoom(now);
@@ -89,6 +98,8 @@ export class Evictor {
     if (!this.#isRoomMade) return;
     this.#isRoomMade = false;
     this.#memory.accounts.forgetWishes();
+    const waiting = this.waits.length;
     this.waits.retry(now);
+    this.#futileRetries = this.waits.length < waiting ? 0 : this.#futileRetries + 1;
   }
 }
