@@ -591,6 +591,13 @@ export class CacheService {
     for (const ongoing of this.#forwards.list()) {
       if (ongoing.forwarded === undefined) continue;
       if (!this.#node.isCutOffFrom(ongoing.forwarded.to)) continue;
+      if (ongoing.hasAskedNearby) {
+        // A neighbour that detected the partition first has declined the read, but serves it now.
+        ongoing.hasAskedNearby = false;
+        this.#forwards.delete(ongoing);
+        this.#dispatch(ongoing, this.#node.clock.now());
+        continue;
+      }
       // ⚑ cut-forward-is-unknown
       if (!isRead(ongoing.request)) ongoing.maybeDone = true;
       this.#noPrimary(ongoing);

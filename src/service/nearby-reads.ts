@@ -52,12 +52,15 @@ export class NearbyReads {
       const now = node.clock.now();
       const map = node.map();
       let copyReply: CopyReply | undefined;
-      // If this node alone is cut off, the other one still reaches the primary.
-      if (isCopyRead(asked) && (isCutOff || !node.isCutOff())) {
+      // If only this node is partitioned, the other still reaches the primary and must not get
+      // values of unbounded age.
+      const isAlone = node.isCutOff() && !isCutOff;
+      if (isCopyRead(asked) && (!isAlone || mode.readMode === "bounded")) {
         const request = { ...asked, ...mode };
         const shard = shardOf(map, asked);
         copyReply = shard && copies.read(request, shard, now);
-        if (shard && node.isCutOff()) copyReply ??= copies.readStale(request, shard, now);
+        if (shard && isCutOff && node.isCutOff())
+          copyReply ??= copies.readStale(request, shard, now);
         if (copyReply !== undefined) node.copyReads++;
       }
       reply(answer.encode(copyReply));

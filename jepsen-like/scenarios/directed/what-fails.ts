@@ -60,8 +60,16 @@ function withoutUs(stage: Stage, others: readonly SimNode[]): void {
   const [home, us] = [stage.region("eu"), stage.region("us")];
   const values = new Map(fill(stage));
   stage.cut(us, others);
-  stage.runFor(4000);
   const [first = ""] = values.keys();
+  // The nodes detect the partition at different times. No read may fail in between.
+  for (const end = stage.now + 4500; stage.now < end; stage.runFor(100)) {
+    for (const readMode of ["bounded", "any"] as const) {
+      const request = { ...getRequest(first), readMode, maxStalenessMs: 60_000 } as DataRequest;
+      const answers = us.map((node) => answerText(call(stage, node, request)));
+      const areHits = answers.every((answer) => answer === "HIT");
+      stage.demand(areHits, "I22", `reads in mode ${readMode} ended as ${answers}`);
+    }
+  }
   demandReadsUntilBound(stage, us, first);
   for (let turn = 0; turn < 3; turn++) {
     stage.demand(areServed(stage, home), "I22", "home does not serve");
