@@ -1,3 +1,4 @@
+// The link log of a shard: how many invalidations it retains, and what it returns.
 import { expect, it } from "vitest";
 import { utf8 } from "../../src/base/bytes.js";
 import { LinkLog } from "../../src/cache/link-log.js";

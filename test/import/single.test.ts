@@ -188,8 +188,8 @@ describe.skipIf(!hasRedis7())("a single import (needs redis-server 7 or newer)",
     for (const source of [old.url, await saved(old)]) {
       const { code, out } = await run(source, "--replace");
       expect(out).toContain('skipped "huge": the value exceeds 8 MiB');
-      expect(out).toContain('skipped "": ');
-      expect([code, await door.client().keys("*")]).toEqual([1, ["fine"]]);
+      expect([code, (await door.client().keys("*")).sort()]).toEqual([1, ["", "fine"]]);
+      expect(await door.client().getdel("")).toBe("1");
     }
   });
 

@@ -164,6 +164,25 @@ it.each(["flags", "a file"])("a node takes every setting from %s", async (form) 
   await expectAllFlags([], founder, joiner, inFile(founder), ...once);
 });
 
+const linkedFlags = { linked: "eu,us", shards: "4", memory: "256mb", "lease-ms": "10000" };
+
+it("holdfast dev links the clusters of several regions", async () => {
+  await using ports = await PortBlock.reserve(11);
+  const place = { data: join(folder, "linked"), "base-port": `${ports.base}` };
+  const regions = start("dev", ...argsOf({ ...linkedFlags, ...place }));
+  await running(regions, () => expect(regions.output()).toContain("2 linked clusters"));
+  {
+    await using eu = await connect({ endpoints: [local(ports.base)] });
+    await using us = await connect({ endpoints: [local(ports.base + 10)] });
+    const remote = us.namespace("default", { codec: text });
+    await remote.set("key", "value");
+    expect(await remote.get("key")).toBe("value");
+    await eu.namespace("default").invalidateKeys(["key"], { wait: "all", timeoutMs: 30_000 });
+    expect(await remote.get("key")).toBeUndefined();
+  }
+  await stop(regions);
+});
+
 describe("with a local cluster", () => {
   const data = join(folder, "cluster");
   let ports: PortBlock;
@@ -189,7 +208,7 @@ describe("with a local cluster", () => {
   });
 
   it("holdfast dev has taken every flag, and its nodes print nothing", async () => {
-    await expectAllFlags(["dev"], flags);
+    await expectAllFlags(["dev"], flags, linkedFlags);
     for (const id of ["n1", "n2"])
       expect(readFileSync(join(data, id, "node.out"), "utf8")).toBe("");
   });

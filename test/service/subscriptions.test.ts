@@ -84,6 +84,8 @@ beforeEach(() => {
       },
       wall: () => 0,
     },
+    state,
+    calls: { serve: () => undefined },
     shard: () => driver,
     onProgress: (listener: () => void) => {
       progress = listener;
