@@ -64,7 +64,7 @@ it("grants room again only when a report confirms the lower limit", () => {
   const last = new Map<string, Grant>();
   const self = { node: nodeId("self"), incarnation: incarnation(1) };
   const grants = new RoomGrants(self, (to, grant) => last.set(to, grant));
-  const replicas = [replica(0, 0), replica(1, 0)];
+  const replicas = [replica(0, 300_000), replica(1, 300_000)];
   let number = 0;
   const report = (node: string, grant: number): Grant | undefined => {
     const head = { from: incarnation(2), to: self.incarnation, number: ++number, grant };
@@ -74,13 +74,13 @@ it("grants room again only when a report confirms the lower limit", () => {
       { kind: "report", wantsAnswer: true, ...head, ...account },
       instant(0),
     );
-    grants.settle({ capacity, bytesHere: 0, replicas }, instant(0));
+    grants.settle({ capacity, bytesHere: 600_000, replicas }, instant(0));
     return last.get(node);
   };
   const whole = report("n0", 0);
-  expect([whole?.terms.limit, report("n1", 0)?.terms.limit]).toEqual([900_000, 0]);
+  expect([whole?.terms.limit, report("n1", 0)?.terms.limit]).toEqual([300_000, 0]);
   const lower = report("n0", whole?.number ?? 0);
-  expect([lower?.terms.limit, last.get("n1")?.terms.limit]).toEqual([450_000, 0]);
+  expect([lower?.terms.limit, last.get("n1")?.terms.limit]).toEqual([150_000, 0]);
   report("n0", lower?.number ?? 0);
-  expect(last.get("n1")?.terms.limit).toBe(450_000);
+  expect(last.get("n1")?.terms.limit).toBe(150_000);
 });

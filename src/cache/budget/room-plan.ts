@@ -14,6 +14,11 @@ import {
 const fullPart = 0.05;
 /** From here on, it is full for writes that are large beside a primary's part of the rest. */
 const nearlyFullPart = 0.2;
+/**
+ * The most that a primary is granted in advance. An unreachable primary cannot return its grant,
+ * which must not make an empty node look full.
+ */
+const advancePart = 1 / 3;
 /** What the pool keeps however much fixed namespaces use: this part of the memory, at most. */
 const poolFloor = { part: 1 / 32, bytes: 1024 * 1024 };
 /** A primary that evicts gets room from one whose score per slot is this many times its own. */
@@ -106,7 +111,7 @@ export function planRoom(basis: RoomBasis): RoomPlan {
   // Fixed namespaces keep their reservations while the pool can pay.
   const debtMax = evictsFixed || fixed === 0 ? used : Math.max(0, pool - floor / 2);
   const debts = assign(Math.min(debtMax, sum(wishes, (bytes) => bytes) - free), givers);
-  const rooms = divide(free - unexplainedBytes(basis, counted), wishes, claimants);
+  const rooms = divide(free - unexplainedBytes(basis, counted), wishes, basis);
   const reserved = sum(counted, (replica) => replica.reserved);
   const poolPinned = sum(counted, ({ usage }) => usage.poolPinned);
   const pinnedMax = Math.max(capacity * poolPart - reserved, capacity * poolFloor.part);
@@ -210,17 +215,22 @@ function assign(debt: number, before: readonly Giver[]): number[] {
 }
 
 /** Wishes are met one after the other, and the rest is divided equally. */
-function divide(free: number, wishes: readonly number[], claimants: readonly Claimant[]): number[] {
+function divide(
+  free: number,
+  wishes: readonly number[],
+  { claimants, capacity }: RoomBasis,
+): number[] {
   let left = Math.max(0, free);
   const met = wishes.map((wish) => {
     const bytes = Math.min(left, wish);
     left -= bytes;
     return bytes;
   });
+  const advance = Math.min(left / claimants.length, capacity * advancePart);
   // ⚑ room-is-granted-once
   let unclaimed = Math.max(0, free - sum(claimants, ({ held }) => held));
   return claimants.map(({ held }, at) => {
-    const room = Math.min(met[at]! + left / claimants.length, held + unclaimed);
+    const room = Math.min(met[at]! + advance, held + unclaimed);
     unclaimed -= Math.max(0, room - held);
     return room;
   });
