@@ -1,4 +1,4 @@
-// Questions about the state of a shard that change nothing.
+// Read-only queries on the state of a shard.
 
 import { assert } from "../base/assert.js";
 import type { Sequence } from "../model/ids.js";

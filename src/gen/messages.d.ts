@@ -296,7 +296,7 @@ export namespace cache {
             /** The replication factor, as in ClusterSettings. It may exceed the number of nodes. */
             copies?: (number|null)|undefined;
 
-            /** Redis requests of the last hour that Holdfast rejected although Redis may have served them. */
+            /** Requests rejected in the last hour that Redis might have accepted. */
             redisRejections: cache.v1.RedisRejections[];
 
             /** GetStatusResponse recovering. */
@@ -385,7 +385,7 @@ export namespace cache {
                 /** The replication factor, as in ClusterSettings. It may exceed the number of nodes. */
                 copies?: (number|null)|undefined;
 
-                /** Redis requests of the last hour that Holdfast rejected although Redis may have served them. */
+                /** Requests rejected in the last hour that Redis might have accepted. */
                 redisRejections?: (cache.v1.RedisRejections.$Properties[]|null)|undefined;
 
                 /** GetStatusResponse recovering */
@@ -427,7 +427,7 @@ export namespace cache {
             /** The nodes whose journals it waits for. */
             awaited: string[];
 
-            /** Whether it only grants no locks, until the lost ones have expired. */
+            /** Whether only locks are unavailable, until those lost with the shard have expired. */
             locksOnly: boolean;
 
             /**
@@ -471,7 +471,7 @@ export namespace cache {
                 /** The nodes whose journals it waits for. */
                 awaited?: (string[]|null)|undefined;
 
-                /** Whether it only grants no locks, until the lost ones have expired. */
+                /** Whether only locks are unavailable, until those lost with the shard have expired. */
                 locksOnly?: (boolean|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -2041,7 +2041,7 @@ export namespace cache {
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
 
-            /** lru, lfu, tinylfu, s3fifo, adaptive or none. */
+            /** lru, lfu, volatile-lru, volatile-lfu, tinylfu, s3fifo, adaptive or none. */
             eviction: string;
 
             /** The memory limit, summed over all shards and not counting replication. */
@@ -2120,7 +2120,7 @@ export namespace cache {
             redisDb?: (number|null)|undefined;
 
             /**
-             * Makes max_bytes track the nodes' memory, as this percentage of what fixed-size namespaces
+             * Lets the namespace use up to this percentage of the memory pool that fixed-size namespaces
              * leave; 0 = max_bytes is fixed.
              */
             maxBytesPct?: (number|null)|undefined;
@@ -2187,7 +2187,7 @@ export namespace cache {
             /** Properties of a NamespaceConfig. */
             interface $Properties {
 
-                /** lru, lfu, tinylfu, s3fifo, adaptive or none. */
+                /** lru, lfu, volatile-lru, volatile-lfu, tinylfu, s3fifo, adaptive or none. */
                 eviction?: (string|null)|undefined;
 
                 /** The memory limit, summed over all shards and not counting replication. */
@@ -2266,7 +2266,7 @@ export namespace cache {
                 redisDb?: (number|null)|undefined;
 
                 /**
-                 * Makes max_bytes track the nodes' memory, as this percentage of what fixed-size namespaces
+                 * Lets the namespace use up to this percentage of the memory pool that fixed-size namespaces
                  * leave; 0 = max_bytes is fixed.
                  */
                 maxBytesPct?: (number|null)|undefined;
@@ -4685,7 +4685,7 @@ export namespace cache {
             /** Set if no failover happened, but an outage made lost_count items of these namespaces stale. */
             staleNamespaces: string[];
 
-            /** What became of durable namespaces: closed, exact, lossy or lost. Empty = as of the others. */
+            /** The outcome for durable namespaces: closed, exact, lossy or lost. Empty = as for the others. */
             durable: string;
 
             /**
@@ -4750,7 +4750,7 @@ export namespace cache {
                 /** Set if no failover happened, but an outage made lost_count items of these namespaces stale. */
                 staleNamespaces?: (string[]|null)|undefined;
 
-                /** What became of durable namespaces: closed, exact, lossy or lost. Empty = as of the others. */
+                /** The outcome for durable namespaces: closed, exact, lossy or lost. Empty = as for the others. */
                 durable?: (string|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -5601,7 +5601,7 @@ export namespace cache {
             /** Whether hot or large shards are split automatically, and merged again when they are small. */
             autoSplit: boolean;
 
-            /** off, written or synced: after what replicas acknowledge writes of durable namespaces. */
+            /** off, written or synced: how far a durable write is journaled before it is acknowledged. */
             journal: string;
 
             /** Milliseconds that durable namespaces wait for their last replicas; 0 = without limit. */
@@ -5678,7 +5678,7 @@ export namespace cache {
                 /** Whether hot or large shards are split automatically, and merged again when they are small. */
                 autoSplit?: (boolean|null)|undefined;
 
-                /** off, written or synced: after what replicas acknowledge writes of durable namespaces. */
+                /** off, written or synced: how far a durable write is journaled before it is acknowledged. */
                 journal?: (string|null)|undefined;
 
                 /** Milliseconds that durable namespaces wait for their last replicas; 0 = without limit. */
@@ -9198,7 +9198,7 @@ export namespace cache {
                 /** NO_LOADER value */
                 NO_LOADER = 0,
 
-                /** NEGATIVE. */
+                /** A cached "not found" result (NEGATIVE). */
                 NEEDS_FRESH = 1,
 
                 /** NEGATIVE, and STALE with a `ttl_ms` of 0 for an expired value within its grace period. */
@@ -12657,7 +12657,7 @@ export namespace cache {
                 /** Every in-sync replica. */
                 IN_SYNC = 2,
 
-                /** Every replica in the caller's region, and the link `self`. */
+                /** Every replica in the caller's region, and the link `self` for its database replicas. */
                 REGION = 3,
 
                 /** Every replica, connected near cache and linked cluster. */

@@ -1,5 +1,5 @@
-// The positions that tell a link when a region's database replicas have a change: PostgreSQL's WAL
-// positions, or the time where only a delay is configured.
+// Reads how far a region's database replicas have replayed, so that a link can delay invalidations
+// until then. A position is a PostgreSQL LSN, or a time if only a fixed delay is configured.
 
 import { type LogPosition, logPosition } from "../changes/log-position.js";
 import { Database, databaseTrouble } from "../origin/database.js";

@@ -1,5 +1,5 @@
-// Identities and counters that all parts share. Each has its own type, so that they cannot be
-// confused.
+// The identifiers and counters that all components share. Each has a distinct type, so that the
+// compiler rejects one in place of another.
 
 import { assert } from "../base/assert.js";
 import type { Brand } from "../base/brand.js";

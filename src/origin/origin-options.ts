@@ -29,11 +29,11 @@ export type TableOptions = {
   readonly key?: string | undefined;
   /** The tags that a change of a row invalidates, in the same form: "org:{org_id}". */
   readonly tags?: readonly string[] | undefined;
-  /** The column that is the item, as text. Default: the item is the whole row, as JSON */
+  /** The column whose text is the cached value. Default: the whole row as JSON */
   readonly value?: string | undefined;
   /**
-   * Whether changes of the table invalidate items. `false` is for tables that only the cache
-   * writes, later: each of its writes would invalidate what it wrote. Default: true
+   * Whether changes of the table invalidate items. Use `false` for tables that only write-behind
+   * changes, since each flush would otherwise invalidate the items that it wrote. Default: true
    */
   readonly follow?: boolean | undefined;
 };
@@ -47,14 +47,14 @@ export type ServiceOptions = {
 
 /** Options of an {@link OriginWorker}. On a secured cluster, its user needs the writer role. */
 export type OriginOptions = WorkerOptions & {
-  /** The primary database: "postgres://user:password@host/database". */
+  /** The URL of the primary, or of a standby (PostgreSQL 16+): "postgres://user@host/database". */
   readonly postgres?: string | undefined;
   /** The publication with the mapped tables. Default: holdfast */
   readonly publication?: string | undefined;
-  /** By table: "users", "shop.orders". A table may have several mappings. */
+  /** The mappings by table name, such as "users" or "shop.orders". A table may have several. */
   readonly tables?: Readonly<Record<string, TableOptions | readonly TableOptions[]>> | undefined;
   /**
-   * Tables of which applications cache the results of queries, in the namespace `queries`: a list,
+   * The tables whose query results applications cache in the namespace `queries`: a list,
    * or `true` for all in the publication. Default: none
    */
   readonly queries?: boolean | readonly string[] | undefined;
@@ -62,17 +62,17 @@ export type OriginOptions = WorkerOptions & {
   readonly max_staleness?: number | string | undefined;
   /** HTTP services that namespaces with `origin=read_through` are loaded from, by namespace. */
   readonly services?: Readonly<Record<string, ServiceOptions>> | undefined;
-  /** An old Redis to follow while applications move over, as by `cachectl import --follow`. */
+  /** The source Redis server of a live migration, as for `cachectl import --follow`. */
   readonly import?: string | ImportOptions | undefined;
-  /** The most connections for loads and writes. Default: 10 */
+  /** The maximum number of database connections for loads and writes. Default: 10 */
   readonly connections?: number | undefined;
   /** Whether to compare a few cached items with their rows every ten seconds. Default: true */
   readonly inspect?: boolean | undefined;
   /** Replicas that loaders read from. Each change is invalidated again once they have it. */
   readonly replicas?: readonly string[] | undefined;
-  /** How the names of replication slots begin. Default: holdfast */
+  /** The prefix of replication slot names. Default: holdfast */
   readonly slot?: string | undefined;
-  /** The worker's name for operators. Default: host and process */
+  /** The worker's name for operators. Default: `hostname.pid` */
   readonly name?: string | undefined;
 };
 

@@ -1,6 +1,6 @@
-// A small file next to the store with the number of synced batches. It is updated in place after
-// each sync, without a sync of its own. So it may be behind the store, but never ahead, unless the
-// end of the store was cut off or damaged. The store alone could not tell that from a crash.
+// Detects truncation of the Raft store, which would otherwise look like a crash. A small file
+// beside it holds the number of synced batches. The file is updated after each sync but is not
+// synced itself, so it can be ahead of the store only if the store has lost data.
 
 import { closeSync, openSync, readSync, writeSync } from "node:fs";
 import { Reader, Writer } from "../base/binary.js";

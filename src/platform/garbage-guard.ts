@@ -1,5 +1,5 @@
-// Collects the garbage of large values before it takes a node beyond its container. V8 starts to
-// collect by itself, but in small steps, while retries and forwarded requests may leave 8 MB each.
+// Forces garbage collection before discarded large values push a node over its container's memory
+// limit. V8's incremental collection is too slow when each retry or forward may leave 8 MB.
 
 import { getHeapStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";

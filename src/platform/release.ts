@@ -1,4 +1,4 @@
-// The version of this release, as its package says.
+// Reads this release's version number from package.json.
 
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";

@@ -1,5 +1,5 @@
-// The cache of nginx, which knows no tags. Each page is a file whose first lines are the page's
-// headers, so its keys can be read there. nginx asks the application again when a file is gone.
+// Purges nginx's cache, which has no tag support, by deleting its files. Each file starts with the
+// page's response headers, which list its tags. nginx treats a missing file as a miss.
 
 import type { Stats } from "node:fs";
 import { open, readdir, rm, stat } from "node:fs/promises";

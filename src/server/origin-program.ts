@@ -1,5 +1,5 @@
-// `holdfast origin`: a worker between a database and the cache, as one process. `holdfast origin
-// check` looks at the database instead.
+// `holdfast origin`: runs an origin worker, which keeps the cache in sync with a database.
+// `holdfast origin check` only verifies the database's setup.
 
 import { HttpServer } from "../api/http/server.js";
 import { databaseTrouble } from "../origin/database.js";

@@ -1,5 +1,5 @@
-// One node as one process. A signal ends it after a planned hand-over. If it cannot run, it prints
-// one line and exits with 2 for a bad flag or file, and with 1 for anything else.
+// The entry point of a node process. On a termination signal, it hands over its shards and exits.
+// On failure it prints one line, and exits with 2 for an invalid flag or file, otherwise with 1.
 
 import { resolve } from "node:path";
 import { setLogger } from "@grpc/grpc-js";

@@ -1,6 +1,5 @@
-// Requests for a namespace that this node does not know. It may just have been created on another
-// node. So this node first catches up with the leader before it answers that there is no such
-// namespace.
+// Holds requests for an unknown namespace until this node has caught up with the Raft leader, since
+// the namespace may just have been created through another node.
 
 import { after, type Instant } from "../base/time.js";
 import { limits } from "../model/limits.js";

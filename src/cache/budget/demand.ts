@@ -1,4 +1,5 @@
-// What a write needs of its namespace and its nodes, and why it may not get it.
+// The memory and item count that a write needs, and the reasons why its namespace or a node may be
+// unable to provide them.
 
 import type { ShardTime } from "../../model/ids.js";
 import type { Handle } from "../eviction/item-access.js";

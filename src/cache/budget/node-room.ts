@@ -1,5 +1,5 @@
-// Makes a write fit the room that the nodes of its shard have granted, and evicts what a full node
-// asks for (PROTOCOL §C2). Hot path: bench:mix.
+// Checks a write against the memory granted by the nodes that host its shard, and selects items to
+// evict when one of them is full (PROTOCOL §C2). Hot path: bench:mix.
 
 import type { ShardTime } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";

@@ -1,5 +1,5 @@
-// An order whose policy can change at any time. The items move to the new policy's order a few at a
-// time, so that a change causes no pause. Hot path: bench:hit-ratio.
+// An eviction order whose policy can change at run time. Items migrate to the new policy
+// incrementally, so that a change causes no pause. Hot path: bench:hit-ratio.
 
 import { assert } from "../../base/assert.js";
 import { type EvictionPolicy, isVolatile } from "../../model/namespace-config.js";

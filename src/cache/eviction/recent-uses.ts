@@ -1,5 +1,5 @@
-// The recently most used keys. Some orders only know which items they would evict last, and others
-// do not move an item when it is used. Hot path: bench:engine.
+// Tracks the most heavily used recent keys. Eviction orders cannot supply them: some know only
+// which items they would evict last, and others do not reorder on access. Hot path: bench:engine.
 
 /** The number of remembered uses, and thus the most keys. */
 const usesKept = 4096;

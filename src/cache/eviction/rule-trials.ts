@@ -1,5 +1,5 @@
-// Tries every eviction rule on a sample of an order's keys, in shadow caches, and scores them.
-// Hot path: bench:hit-ratio.
+// Simulates every eviction algorithm (rule) on a sample of keys, and scores them so that the
+// adaptive policy can choose one. Hot path: bench:hit-ratio.
 
 import { mix32 } from "../../base/hash.js";
 import { ArcRule } from "./arc-rule.js";

@@ -1,4 +1,5 @@
-// The interface of eviction rules, which arrange items in segments, and constants that they share.
+// The interface and shared constants of eviction algorithms (rules), such as LRU and ARC. Each
+// arranges items in the lists of segments.ts.
 
 import type { Handle } from "./item-access.js";
 import type { SegmentName } from "./segments.js";

@@ -1,4 +1,5 @@
-// An eviction order that consists of segments and a rule. Hot path: bench:hit-ratio.
+// An eviction order that runs one algorithm (rule.ts) on the item lists of segments.ts. Hot path:
+// bench:hit-ratio.
 
 import type { PolicyOrder } from "./eviction-order.js";
 import { FrequencySketch } from "./frequency-sketch.js";

@@ -1,5 +1,5 @@
-// How a segment stores the expiries of its items: in 16 bits per slot, coarsely, relative to a base
-// that follows the time. Hot path: bench:engine.
+// Approximate expiry times in the hash index: 16 bits per entry, relative to a base time that each
+// segment advances. Hot path: bench:engine.
 
 /** One step of the column in milliseconds of shard time. */
 export const dueUnitMs = 1024;

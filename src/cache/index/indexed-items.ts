@@ -1,4 +1,4 @@
-// The index's view of the items in a shard. Hot path: bench:engine.
+// The interface through which the hash index reads a shard's items. Hot path: bench:engine.
 
 import type { Handle } from "../eviction/item-access.js";
 

@@ -1,5 +1,5 @@
-// The memory of an index: pages of equal size without gaps. When a page is returned, the last one
-// moves into its place. So the index leaves neither holes nor garbage. Hot path: bench:engine.
+// Allocates the hash index's fixed-size pages. When a page is freed, the last one moves into its
+// place, so the index causes neither fragmentation nor garbage. Hot path: bench:engine.
 
 export const pageSlots = 128;
 /** A slot has two words. */

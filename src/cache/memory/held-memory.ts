@@ -1,4 +1,5 @@
-// The memory that an arena holds, and its limit. The only place that allocates buffers.
+// Accounts for the buffers of the off-heap item allocator (arena.ts) and enforces its memory limit.
+// All of its buffers are allocated here.
 
 /** Allocates a buffer; undefined = there is no memory. */
 export type AllocateBuffer = (bytes: number) => ArrayBuffer | undefined;

@@ -1,6 +1,5 @@
-// The memory for pages: a few large buffers, allocated when pages run out, and freed with their
-// last used page. Pages are used from the lowest on, since the system provides memory only for used
-// ones.
+// Allocates item pages from a few large buffers (regions), each freed with its last used page.
+// Lower pages are used first, since the operating system commits memory only when it is touched.
 
 import { assert } from "../../base/assert.js";
 import type { HeldMemory } from "./held-memory.js";

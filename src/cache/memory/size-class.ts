@@ -1,5 +1,5 @@
-// The sizes of slots: those of footprint.ts that a handle can address, so that an item uses the
-// memory that it is charged for.
+// The size classes of the item allocator. They match those of footprint.ts, so that an item
+// occupies exactly the memory that it is charged for.
 
 import { sizeClassOf } from "../footprint.js";
 

@@ -1,4 +1,5 @@
-// Pages divided into slots of one size, with their free slots. Hot path: bench:engine.
+// A slab allocator: divides pages into equal slots and tracks the free ones. Hot path:
+// bench:engine.
 
 import { assert } from "../../base/assert.js";
 import { type Handle, none } from "../eviction/item-access.js";

@@ -1,5 +1,6 @@
-// The commands that reopen a closed shard (PROTOCOL §21): nodes offer their journals, the chosen
-// one restores the shard, and an operator may end the wait for the others.
+// The commands that recover a shard's durable namespaces after it lost all in-sync replicas
+// (PROTOCOL §21). Nodes offer their journals, the chosen node restores the shard, and an operator
+// may end the wait for the others.
 
 import type { Epoch } from "../../model/ids.js";
 import { firstSequence } from "../../model/sequence.js";

@@ -1,5 +1,6 @@
-// Maintains each shard's recovery set after every command, and closes its durable namespaces at a
-// cold start (PROTOCOL §21). Only a primary's own change of the in-sync set removes a member.
+// Tracks the nodes whose journals could restore each shard (its recovery set), and closes its
+// durable namespaces when it restarts empty (PROTOCOL §21). Only a primary's own change of the
+// in-sync set removes a member.
 
 import type { Epoch } from "../../model/ids.js";
 import { firstSequence } from "../../model/sequence.js";

@@ -1,4 +1,4 @@
-// How the permits of one origin's budget are divided among the nodes (PROTOCOL §C5).
+// Divides an origin's load limit among the nodes, as permits (PROTOCOL §C5).
 
 import type { NamespaceConfig } from "../../model/namespace-config.js";
 

@@ -1,5 +1,5 @@
-// Decides from which offer a closed shard is restored, or for whom it waits (PROTOCOL §21). The
-// decision is a function of the control state, so every node reaches the same one.
+// Chooses the node whose journal restores a shard's durable namespaces, or the nodes to wait for
+// (PROTOCOL §21). The choice depends only on the control state, so all nodes agree.
 
 import type { NodeId } from "../../model/ids.js";
 import type { Offer, Shard } from "../../model/shard-map.js";

@@ -1,4 +1,5 @@
-// Creates the first batch of a new cluster's store from the store of a lost cluster's voter.
+// Disaster recovery: builds a new cluster's initial Raft storage from a voter of a cluster that has
+// permanently lost its quorum.
 
 import { encodeControlState } from "../../control/codec.js";
 import type { ControlState } from "../../control/state/control-state.js";

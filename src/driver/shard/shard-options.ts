@@ -1,4 +1,4 @@
-// What the driver of a shard replica gets from its process.
+// The dependencies and callbacks that a node passes to the driver of each shard replica.
 
 import type { Instant } from "../../base/time.js";
 import type { Command } from "../../control/commands/command.js";

@@ -1,5 +1,5 @@
-// Rate limits and locks as steps (PROTOCOL §17): what callers ask of an item, the answers, and the
-// program that the key's primary runs.
+// Implements rate limits and locks as atomic operations (PROTOCOL §17): their requests, their
+// responses, and the logic that runs on the key's primary.
 
 import { DecodeError } from "../../base/binary.js";
 import {

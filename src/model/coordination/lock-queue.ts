@@ -1,5 +1,5 @@
-// Who has a lock, and who waits for it, in order. Times are those of the shard, so a lock ends by
-// one clock, whoever is the primary.
+// The state of a lock: its holder and a FIFO queue of waiters. Expiry uses the shard clock, so it
+// does not depend on which node is primary.
 
 import { counter, list, optional, struct, text, type ValueOf } from "../../base/shape.js";
 import { CacheError } from "../cache-error.js";

@@ -1,6 +1,6 @@
-// A rate limit over a sliding window: what has passed within the last period, in at most 32 marks.
-// Marks that are close together become one at the later time, so never more than `max` pass within
-// any period, and a place becomes free 1/32 of a period late at most.
+// A sliding-window rate limiter that stores the last period's events in at most 32 buckets (marks).
+// Events close in time are merged at the later time, so no period admits more than `max`, and quota
+// is released at most 1/32 of a period late.
 
 import { counter, list, struct, type ValueOf } from "../../base/shape.js";
 import { CacheError } from "../cache-error.js";

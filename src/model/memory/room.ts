@@ -1,5 +1,5 @@
-// The terms of node memory management (PROTOCOL §C2). Each node grants room to the primaries of its
-// replicas, and a write must fit the room on every node that holds its shard.
+// Types and constants for memory grants (PROTOCOL §C2). Each node grants memory (room) to the
+// primaries of its replicas, and a write must fit the grant of every node that hosts its shard.
 
 import { counter, flag, signed, struct, type ValueOf } from "../../base/shape.js";
 

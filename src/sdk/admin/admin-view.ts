@@ -88,10 +88,10 @@ export type ClusterStatus = VersionView & {
     readonly shards: readonly number[];
     /** The nodes whose journals it waits for. */
     readonly awaited: readonly string[];
-    /** Whether it only grants no locks, until the lost ones have expired. */
+    /** Whether only locks are unavailable, until those lost with the shard have expired. */
     readonly locksOnly: boolean;
   }[];
-  /** Redis requests of the last hour that Redis itself may have served, by reason. */
+  /** Requests rejected in the last hour that Redis might have accepted, by reason. */
   readonly redisRejections?: Readonly<Record<string, number>>;
   /** The ids of the Raft voters. Older nodes report none. */
   readonly voters: readonly string[];
@@ -171,7 +171,7 @@ export type LossView = {
   /** Present if no failover happened, but an outage made items of these namespaces stale. */
   readonly staleNamespaces?: readonly string[];
   /**
-   * Present if durable namespaces fared differently. `closed`: a later loss has the outcome.
+   * The outcome for durable namespaces, if it differs. `closed`: a later entry has the outcome.
    * `lossy`: recent writes may be missing, and deleted items may be back.
    */
   readonly durable?: "closed" | "exact" | "lossy" | "lost";

@@ -49,7 +49,7 @@ export type ClusterSettingsView = VersionView & {
   readonly autoSplit: boolean;
   /** Milliseconds to wait for a stopped node to return before its replicas are replaced. */
   readonly returnWaitMs: number;
-  /** After what replicas acknowledge writes of durable namespaces. Older nodes: `off`. */
+  /** How far a durable write is journaled before it is acknowledged. Older nodes: `off`. */
   readonly journal: "off" | "written" | "synced";
   /** Milliseconds that durable namespaces wait for their last replicas; 0 = without limit. */
   readonly recoveryTimeoutMs: number;

@@ -1,5 +1,5 @@
-// The first voters of a cluster in a configuration: either names and addresses, the same text for
-// all nodes, or also the identity of each data directory.
+// Parses the initial Raft voters of a configuration: node IDs and addresses, optionally with the
+// store ID of each data directory. All nodes are given the same list.
 
 import { isNodeId, type NodeId, type StoreId, storeId } from "../../model/ids.js";
 import { address, reachable } from "./address.js";

@@ -1,5 +1,5 @@
-// How every `holdfast` program prints why it cannot run. Such a message quotes what the user gave,
-// and a URL with a password can end up in any flag.
+// Prints the startup error of a `holdfast` program with passwords redacted. Such errors quote user
+// input, and any flag may contain a URL with a password.
 
 import { redactedArguments } from "../../base/redaction.js";
 

@@ -1,4 +1,4 @@
-// The security of a node, from its configuration: certificates, TLS listeners, and the guard.
+// Sets up a node's certificates, TLS listeners and access control from its configuration.
 
 import { Guard } from "../../api/admission/guard.js";
 import type { NodeDriver } from "../../driver/node.js";

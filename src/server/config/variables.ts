@@ -1,4 +1,4 @@
-// Variables of the environment in configuration files, as `"zone": "${ZONE}"`.
+// Expands environment variables in configuration files, as in `"zone": "${ZONE}"`.
 
 import { UsageError } from "./flags.js";
 

@@ -1,5 +1,4 @@
-// Reads the YAML files of the programs beside the nodes. Their texts may name variables of the
-// environment.
+// Reads the YAML configuration files of workers. Strings may refer to environment variables.
 
 import { readFileSync } from "node:fs";
 import { parse, YAMLParseError } from "yaml";

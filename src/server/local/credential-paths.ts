@@ -1,4 +1,4 @@
-// Where the credentials of a secure local cluster are.
+// The paths of the credential files of a local development cluster with TLS.
 
 import { existsSync } from "node:fs";
 import { join } from "node:path";

@@ -1,4 +1,5 @@
-// `holdfast --processes N`. It loads little, since the nodes are processes of their own.
+// The entry point of `holdfast --processes N`. It only supervises the nodes' processes, so it loads
+// few modules.
 
 import { printFailure } from "../config/failure.js";
 import { exitCodeOfStart, type Flags, parseFlags, UsageError } from "../config/flags.js";
