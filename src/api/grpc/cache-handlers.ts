@@ -19,11 +19,11 @@ import type {
 import { cursorEnd, type KeyScan } from "../../service/key-scan.js";
 import type { ReadYourWrites } from "../../service/read-your-writes.js";
 import { dataRefusal, lateRefusal } from "../admission/data-access.js";
-import { ConnectionPasts } from "./connection-pasts.js";
 import { coordinationResult, limitRequest, lockRequest } from "./coordination-translation.js";
 import { asCacheError, errorMessage } from "./error-status.js";
 import { invalidateResponse, invalidation, unreachedParts } from "./invalidate-translation.js";
 import { fillRequest, fillResponse } from "./load-translation.js";
+import { ReadYourWritesTable } from "./read-your-writes.js";
 import {
   batchResult,
   deleteResponse,
@@ -73,8 +73,8 @@ export function cacheHandlers(
   const leases = new HeldLeases({
     giveBack: (lease) => giveBack(backend.cache, context.clock, lease),
   });
-  const pasts = new ConnectionPasts();
-  const operation = operationsOf(context, backend, { leases, pasts });
+  const connections = new ReadYourWritesTable();
+  const operation = operationsOf(context, backend, { leases, connections });
   /** The session token after the reply. Reads have the caller's token, if it sent one. */
   const seen = (reply: DataReply, request: Parameters<typeof tokenAfter>[2]) => ({
     sessionToken: tokenAfter(reply.fence, backend.map(), request),
@@ -107,11 +107,11 @@ export function cacheHandlers(
       context,
       (request, deadline, reply, caller, trace) => {
         const refusal = (one: DataRequest) => dataRefusal(context.guard, caller, one);
-        const past = pasts.of(reply.peer, context.clock.now());
+        const past = connections.of(reply.peer, context.clock.now());
         runBatch({ ...backend, refusal, trace, leases, past }, request, deadline, reply);
       },
     ),
-    invalidate: invalidateHandler(context, backend, pasts),
+    invalidate: invalidateHandler(context, backend, connections),
     scan: scanHandler(context, backend),
     fill: operation(fillRequest, (reply, { key }) => ({
       ...fillResponse(of("fill", reply)),
@@ -124,7 +124,10 @@ export function cacheHandlers(
 function operationsOf(
   context: CallContext,
   backend: CacheBackend,
-  { leases, pasts }: { readonly leases: HeldLeases; readonly pasts: ConnectionPasts },
+  {
+    leases,
+    connections,
+  }: { readonly leases: HeldLeases; readonly connections: ReadYourWritesTable },
 ) {
   return <Request extends { readonly epoch: number }, Response>(
     read: (message: Request) => DataRequest,
@@ -132,7 +135,7 @@ function operationsOf(
   ): UntypedServiceImplementation[string] => {
     return unary<Request, Response>(context, (message, deadline, reply, caller, trace) => {
       const { isWanted } = reply;
-      const past = pasts.of(reply.peer, context.clock.now());
+      const past = connections.of(reply.peer, context.clock.now());
       const options = { deadline, mayForward: true, epoch: message.epoch, trace, isWanted, past };
       const request = read(message);
       backend.cache.execute(request, options, (executed) => {
@@ -150,7 +153,7 @@ function operationsOf(
 function invalidateHandler(
   context: CallContext,
   backend: CacheBackend,
-  pasts: ConnectionPasts,
+  connections: ReadYourWritesTable,
 ): UntypedServiceImplementation[string] {
   return unary<Message<"InvalidateRequest">, cache.v1.InvalidateResponse.$Properties>(
     context,
@@ -162,7 +165,7 @@ function invalidateHandler(
       }
       backend.invalidations.invalidate(asked, (result) => {
         if (result.ok) {
-          pasts.of(reply.peer, context.clock.now())?.noteAll(result.receipt.parts);
+          connections.of(reply.peer, context.clock.now())?.noteAll(result.receipt.parts);
         }
         if (!result.ok) reply.fail(result.error);
         else if (result.receipt.complete) {

@@ -12,7 +12,7 @@ const idleMsMax: Duration = 600_000;
 
 type Entry = { readonly past: ReadYourWrites; usedAt: Instant };
 
-export class ConnectionPasts {
+export class ReadYourWritesTable {
   /** By the caller's address and port, the least recently used first. */
   readonly #entries = new Map<string, Entry>();
 
