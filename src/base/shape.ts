@@ -50,7 +50,8 @@ export function counter<T extends number = number>(): Shape<T> {
 const wholeNumber: Shape<number> = {
   write: (writer, value) => writer.varint(value),
   read: (reader) => reader.varint(),
-  wrong: (value) => (Number.isSafeInteger(value) && value >= 0 ? undefined : "is no whole number"),
+  wrong: (value) =>
+    Number.isSafeInteger(value) && value >= 0 ? undefined : "is not a whole number",
 };
 
 /** A whole number within bounds, both included. */
@@ -58,7 +59,7 @@ export function within<T extends number = number>(min: number, max: number): Sha
   const wrong = (value: T): string | undefined =>
     Number.isSafeInteger(value) && value >= min && value <= max
       ? undefined
-      : `is ${value}; allowed are whole numbers from ${min} to ${max}`;
+      : `is ${value}; expected whole numbers from ${min} to ${max}`;
   return checked({ ...counter<T>(), wrong });
 }
 
@@ -100,7 +101,7 @@ export function bits16<T extends number = number>(): Shape<T> {
 export const signed: Shape<number> = {
   write: (writer, value) => writer.signed(value),
   read: (reader) => reader.signed(),
-  wrong: (value) => (Number.isSafeInteger(value) ? undefined : "is no safe integer"),
+  wrong: (value) => (Number.isSafeInteger(value) ? undefined : "is not a safe integer"),
 };
 
 /** Bytes. Reading returns a view of the message. */
@@ -146,7 +147,7 @@ export function sized<T extends { readonly length: number }>(
 /** One of several words, as one byte: its position in the list. Append new words. */
 export function word<const W extends string>(words: readonly W[]): Shape<W> {
   const wrong = (value: W) =>
-    words.includes(value) ? undefined : `is "${value}"; allowed are ${words.join(", ")}`;
+    words.includes(value) ? undefined : `is "${value}"; expected ${words.join(", ")}`;
   return {
     write: (writer, value) => writer.u8(words.indexOf(value)),
     read(reader) {

@@ -60,9 +60,9 @@ export function gapOf(picture: SchemaSnapshot): string | undefined {
       return `${of} is a view, which logical replication does not support`;
     if (part.kind !== "r" || !part.isLogged) return `${of} is not logged`;
     if (part.loggedAs === null) return `${of} is not in the publication`;
-    if (part.isFiltered) return `${of} is in the publication with some of its rows only`;
+    if (part.isFiltered) return `${of} is published with a row filter`;
   }
-  return isComplete ? undefined : "the publication leaves out some kinds of changes";
+  return isComplete ? undefined : "the publication omits some kinds of changes";
 }
 
 /** How SQL names a table. */

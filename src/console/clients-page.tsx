@@ -1,4 +1,5 @@
-// The console's Clients page: rejected requests, the slow log and the Redis connections of all nodes.
+// The console's Clients page: rejected requests, the slow log and the Redis connections of all
+// nodes.
 
 import { useCallback } from "preact/hooks";
 import type { ClientsView } from "../api/console/view.js";
@@ -21,8 +22,8 @@ export function ClientsPage({ query }: { readonly query: Query }) {
         <section class="card" aria-labelledby="rejections">
           <h2 id="rejections">Rejected requests</h2>
           <p class="quiet">
-            Redis may have served these requests of the last hour. Cache libraries often hide the
-            error, and keep stale data.
+            Rejected in the last hour, although Redis might have accepted them. Cache libraries
+            often hide the error, and keep stale data.
           </p>
           <TextTable
             heads={["Reason", "Requests", "Remedy"]}

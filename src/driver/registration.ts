@@ -112,7 +112,7 @@ export class Registration {
     if (record?.state === "GONE" && record.bootId === this.#bootId && !isForgotten) {
       // The leader first replaces this node's vote. Until then, a quorum may need it.
       if (this.#votes()) return;
-      onFatal("it was removed from the cluster; it may come back with an empty data directory");
+      onFatal("it was removed from the cluster; it can rejoin with an empty data directory");
       return;
     }
     const successor = this.#options.ports.transport.successor();
@@ -120,7 +120,7 @@ export class Registration {
     const isAlone = this.#aloneSince !== undefined && now >= after(this.#aloneSince, silenceMs);
     if (isAlone && successor !== undefined) {
       const reason = `it was removed: its cluster was replaced by cluster ${successor}`;
-      onFatal(`${reason}; it may come back with an empty data directory`);
+      onFatal(`${reason}; it can rejoin with an empty data directory`);
       return;
     }
     // A first voter sees the cluster begin. Other nodes receive the log only after registering. So

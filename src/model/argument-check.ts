@@ -25,7 +25,7 @@ export function keyProblem(key: Uint8Array): Problem | undefined {
   if (isPageKey(key))
     return invalid("keys of this form are reserved for the pages of large collections");
   if (length >= 1 && length <= limits.keyBytesMax) return undefined;
-  const message = `key has ${length} bytes; allowed are 1 to ${limits.keyBytesMax}`;
+  const message = `key has ${length} bytes; expected 1 to ${limits.keyBytesMax}`;
   return { code: "KEY_TOO_LARGE", message };
 }
 
@@ -44,7 +44,7 @@ export function valueProblem(value: Uint8Array): Problem | undefined {
 export function textProblem(name: string, text: string): Problem | undefined {
   if (text.isWellFormed()) return undefined;
   const at = text.search(/[\ud800-\udfff]/u);
-  return invalid(`${name} is malformed text: a character was cut in two at position ${at}`);
+  return invalid(`${name} is malformed text: an unpaired surrogate at position ${at}`);
 }
 
 /** Checks the tags of one item, or with `most` those of an invalidation. */
@@ -59,7 +59,7 @@ export function tagsProblem(
     if (malformed !== undefined) return malformed;
     const bytes = utf8Length(tag);
     if (bytes >= 1 && bytes <= limits.tagBytesMax) continue;
-    return invalid(`a tag has ${bytes} bytes; allowed are 1 to ${limits.tagBytesMax}`);
+    return invalid(`a tag has ${bytes} bytes; expected 1 to ${limits.tagBytesMax}`);
   }
   return undefined;
 }
@@ -79,7 +79,7 @@ export function numberProblem(
   // A JavaScript caller may pass anything.
   const given = typeof value === "number" ? value : JSON.stringify(value);
   const kind = Number.isInteger(value) ? "" : "whole numbers from ";
-  return invalid(`${name} is ${given}; allowed are ${kind}${min} to ${max}`);
+  return invalid(`${name} is ${given}; expected ${kind}${min} to ${max}`);
 }
 
 export function identityProblem(identity: {
@@ -90,7 +90,7 @@ export function identityProblem(identity: {
   const { clientId, requestSeq, ackedUpTo } = identity;
   const { length } = clientId;
   if (length < 1 || length > limits.clientIdMax) {
-    return invalid(`client_id has ${length} characters; allowed are 1 to ${limits.clientIdMax}`);
+    return invalid(`client_id has ${length} characters; expected 1 to ${limits.clientIdMax}`);
   }
   return (
     textProblem("client_id", clientId) ??

@@ -334,7 +334,7 @@ const laterSettings = {
     default: false,
     newDefault: true,
     since: 4,
-    help: "set by `trusted_outage=auto`: `eviction=none` keeps untagged, unloaded items fresh",
+    help: "set by `trusted_outage=auto`: `eviction=none` keeps plain, untagged writes fresh",
   }),
   durable: toggle("durable", {
     default: false,

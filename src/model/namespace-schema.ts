@@ -187,7 +187,7 @@ function findProblems(config: NamespaceConfig): string[] {
     const text = "write_policy: write_behind needs";
     if (config.origin !== "read_through") {
       problems.push(
-        `${text} origin=read_through, since an increment begins at what the origin has`,
+        `${text} origin=read_through, since an increment starts from the origin's value`,
       );
     }
     if (config.ttlNegativeMs === 0) {
@@ -195,16 +195,16 @@ function findProblems(config: NamespaceConfig): string[] {
     }
   }
   if (config.oneSlot && (config.origin !== "none" || config.writePolicy !== "cache")) {
-    problems.push("one_slot: true is not for namespaces with an origin");
+    problems.push("one_slot: true cannot be combined with an origin");
   }
   if (config.durable && config.eviction !== "none") {
     problems.push("durable: true needs eviction=none");
   }
   if (config.durable && (config.origin !== "none" || config.writePolicy !== "cache")) {
-    problems.push("durable: true is not for namespaces with an origin");
+    problems.push("durable: true cannot be combined with an origin");
   }
   if (config.originAdaptive && config.originConcurrency === 0) {
-    const text = "origin_adaptive: true needs an origin_concurrency, which is the most";
+    const text = "origin_adaptive: true needs an origin_concurrency as its upper limit";
     problems.push(text);
   }
   return [...problems, ...linkProblems(config)];

@@ -57,8 +57,8 @@ const answer = union({
 export type RelayQuestion = ValueOf<typeof question>;
 export type RelayAnswer = ValueOf<typeof answer>;
 
-export const relayQuestion = message(question, { what: "a question to an importer", format: 1 }, 3);
-export const relayAnswer = message(answer, { what: "an answer of an importer", format: 1 }, 3);
+export const relayQuestion = message(question, { what: "an importer request", format: 1 }, 3);
+export const relayAnswer = message(answer, { what: "an importer response", format: 1 }, 3);
 
 /** The namespace through which importers, operators and nodes coordinate. */
 export const importsNamespace = "imports";

@@ -68,7 +68,7 @@ export const metricHelp: Readonly<Record<string, string>> = {
   holdfast_raft_syncs_total: "Raft log batches written and synced.",
   holdfast_raft_term: "Current Raft term.",
   holdfast_reads_total: "Reads served by this node, by result.",
-  holdfast_redis_rejections_total: "Rejected requests that Redis may have served, by reason.",
+  holdfast_redis_rejections_total: "Rejected requests that Redis might have accepted, by reason.",
   holdfast_region_sent_bytes_total: "Bytes sent to other regions, after compression.",
   holdfast_replication_dropped_total: "Replication messages dropped, by reason.",
   holdfast_replication_events_total: "Replication events on this node, by kind.",

@@ -30,7 +30,7 @@ export function readFormat(directory: string): ClusterVersion {
   if (version <= spokenVersions.newest) return version;
   throw new DataDirectoryError(
     "newer",
-    `${directory} is of cluster version ${version}, and this release reads up to version ` +
+    `${directory} has cluster version ${version}, but this release reads up to version ` +
       `${spokenVersions.newest}: start a newer release; nothing was changed`,
   );
 }

@@ -47,7 +47,7 @@ export function planVoters(
     if (present.includes(id)) return no(`${id} is already a voter`);
     const peer = peers.find((one) => one.id === id);
     if (peer === undefined) return no(`${id} is not a learner; start it and let it register`);
-    if (!answers(id)) return no(`${id} does not answer`);
+    if (!answers(id)) return no(`${id} is not responding`);
     const lag = lastIndex - peer.matchIndex;
     if (lag > lagMax) return no(`${id} is ${lag} entries behind; wait until it catches up`);
   }

@@ -46,7 +46,7 @@ async function check({ options }: WorkerFile<OriginOptions>, isReadOnly: boolean
   for (const { problem, cure, isNeeded } of findings) {
     process.stdout.write(`-- ${isNeeded ? "needed" : "better"}: ${problem}\n${cure}\n\n`);
   }
-  if (findings.length === 0) process.stdout.write("-- the database has all that a worker needs\n");
+  if (findings.length === 0) process.stdout.write("-- the database is ready for a worker\n");
   process.exitCode = findings.some(({ isNeeded }) => isNeeded) ? 1 : 0;
 }
 

@@ -69,7 +69,7 @@ describe("a described record", () => {
   it("names the field that is out of range, and refuses it in what others sent", () => {
     expect(order.wrong?.(plain)).toBeUndefined();
     const tooMany = { ...plain, count: 11 };
-    const sentence = "count is 11; allowed are whole numbers from 1 to 10";
+    const sentence = "count is 11; expected whole numbers from 1 to 10";
     expect(order.wrong?.(tooMany)).toBe(sentence);
     expect(list(order).wrong?.([plain, tooMany])).toBe(`[1] ${sentence}`);
     const sent = new Reader(bytesOf(tooMany, 2)).at(2);

@@ -28,12 +28,10 @@ describe("a refusal", () => {
     const lone = shard();
     const long = "k".repeat(limits.keyBytesMax + 1);
     expect(lone.refusal(setRequest("", "v"))).toBe(
-      "KEY_TOO_LARGE: key has 0 bytes; allowed are 1 to 65536",
+      "KEY_TOO_LARGE: key has 0 bytes; expected 1 to 65536",
     );
     for (const request of [setRequest(long, ""), touchRequest(long), incrementRequest(long)]) {
-      expect(lone.refusal(request)).toBe(
-        "KEY_TOO_LARGE: key has 65537 bytes; allowed are 1 to 65536",
-      );
+      expect(lone.refusal(request)).toBe("KEY_TOO_LARGE: key has 65537 bytes; expected 1 to 65536");
     }
     expect(lone.refusal(deleteRequest(""))).toContain("KEY_TOO_LARGE");
     expect(lone.send(setRequest("k".repeat(limits.keyBytesMax), "v")).kind).toBe("apply");
@@ -61,19 +59,19 @@ describe("a refusal", () => {
   it("names field and range of every other argument that is out of it", () => {
     const lone = shard();
     const rows: readonly [string, Parameters<typeof setRequest>[2]][] = [
-      ["ttl_ms is -1; allowed are 1 to 315360000000", { ttl: -1 }],
+      ["ttl_ms is -1; expected 1 to 315360000000", { ttl: -1 }],
       ["ttl_ms is 0;", { ttl: 0 }],
-      ["ttl_ms is 1.5; allowed are whole numbers", { ttl: 1.5 }],
+      ["ttl_ms is 1.5; expected whole numbers", { ttl: 1.5 }],
       ["ttl_ms is NaN;", { ttl: Number.NaN }],
       ["ttl_ms is 315360000001;", { ttl: limits.ttlMsMax + 1 }],
-      ["ttl_jitter_pct is 101; allowed are 0 to 100", { ttlJitterPct: 101 }],
+      ["ttl_jitter_pct is 101; expected 0 to 100", { ttlJitterPct: 101 }],
       ["grace_ms is -5;", { graceMs: -5 }],
       ["load_stamp is -1;", { loadStamp: -1 }],
       ["if_version is -1;", { condition: { kind: "if-version", version: -1 } }],
       ["source_version is 0.5;", { condition: { kind: "source-version", version: 0.5 } }],
       ["tags has 17 entries; at most 16 are allowed", { tags: new Array(17).fill("t") }],
-      ["a tag has 257 bytes; allowed are 1 to 256", { tags: ["t".repeat(257)] }],
-      ["a tag has 258 bytes; allowed are 1 to 256", { tags: ["ü".repeat(129)] }],
+      ["a tag has 257 bytes; expected 1 to 256", { tags: ["t".repeat(257)] }],
+      ["a tag has 258 bytes; expected 1 to 256", { tags: ["ü".repeat(129)] }],
       ["a tag has 0 bytes", { tags: [""] }],
       ["a tag is malformed text", { tags: ["\ud800"] }],
     ];

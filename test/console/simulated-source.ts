@@ -208,7 +208,7 @@ export class SimulatedSource implements ConsoleSource {
       ),
       event(26, "move", `n1 handed ${shards} over to n3, without loss.`),
       event(9, "policy", "Settings of sessions changed.", "ada"),
-      event(2, "cluster", "n3 is draining: asked for on the console.", "ada"),
+      event(2, "cluster", "n3 is draining: requested in the console.", "ada"),
     ];
   }
 }

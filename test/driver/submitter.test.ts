@@ -163,6 +163,6 @@ it("rejects a command that no node could decode, and sends it nowhere", () => {
   const rejected = (message: RegExp) => {
     return { result: { code: "INVALID_ARGUMENT", message: expect.stringMatching(message) } };
   };
-  expect(ended).toMatchObject([rejected(/onHomeLost is "never"/), rejected(/id is no whole/)]);
+  expect(ended).toMatchObject([rejected(/onHomeLost is "never"/), rejected(/id is not a whole/)]);
   expect(asked).toEqual([]);
 });

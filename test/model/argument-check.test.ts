@@ -11,7 +11,7 @@ import {
 import { limits } from "../../src/model/limits.js";
 
 it("names the argument, what was given and what is allowed", () => {
-  expect(keyProblem(new Uint8Array(0))?.message).toBe("key has 0 bytes; allowed are 1 to 65536");
+  expect(keyProblem(new Uint8Array(0))?.message).toBe("key has 0 bytes; expected 1 to 65536");
   expect(valueProblem(new Uint8Array(limits.valueBytesMax + 1))).toEqual({
     code: "ITEM_TOO_LARGE",
     message: "value has 8388609 bytes; at most 8388608 are allowed",
@@ -19,13 +19,13 @@ it("names the argument, what was given and what is allowed", () => {
   expect(tagsProblem(Array(17).fill("t"))?.message).toBe(
     "tags has 17 entries; at most 16 are allowed",
   );
-  expect(tagsProblem(["ü".repeat(129)])?.message).toBe("a tag has 258 bytes; allowed are 1 to 256");
+  expect(tagsProblem(["ü".repeat(129)])?.message).toBe("a tag has 258 bytes; expected 1 to 256");
   expect(countProblem("keys", 3, 2)?.message).toBe("keys has 3 entries; at most 2 are allowed");
-  expect(numberProblem("ttl", 0, 1, 9)?.message).toBe("ttl is 0; allowed are 1 to 9");
+  expect(numberProblem("ttl", 0, 1, 9)?.message).toBe("ttl is 0; expected 1 to 9");
   expect(numberProblem("ttl", 1.5, 1, 9)?.message).toBe(
-    "ttl is 1.5; allowed are whole numbers from 1 to 9",
+    "ttl is 1.5; expected whole numbers from 1 to 9",
   );
-  expect(numberProblem("ttl", "5" as never, 1, 9)?.message).toContain('ttl is "5"; allowed are');
+  expect(numberProblem("ttl", "5" as never, 1, 9)?.message).toContain('ttl is "5"; expected');
 });
 
 it("refuses text that was cut inside a character, wherever the half stands", () => {

@@ -72,7 +72,7 @@ it("of a later release is refused, in words that lead nobody to delete it", asyn
   for (const open of [openLogStore, formatStore]) {
     const opening = open(directory);
     await expect(opening).rejects.toMatchObject(refused);
-    await expect(opening).rejects.toThrow(/of cluster version 9.*start a newer release/);
+    await expect(opening).rejects.toThrow(/has cluster version 9.*start a newer release/);
     await expect(opening).rejects.not.toThrow(/damaged|move|remove|delete/);
   }
 });

@@ -120,7 +120,7 @@ describe.each(["the client", "the fake cache"])("%s", (which) => {
   it("refuses numbers out of their range, also those of a load", async () => {
     const items = named("default");
     const jitter = { ttlJitterPct: 101 };
-    const message = /^ttlJitterPct is 101; allowed are 0 to 100/;
+    const message = /^ttlJitterPct is 101; expected 0 to 100/;
     await refused(items.set("k", "v", jitter), "INVALID_ARGUMENT", message);
     await refused(items.getOrLoad("k", never, jitter), "INVALID_ARGUMENT", message);
     await refused(items.getOrLoadMany(["k"], neverMany, jitter), "INVALID_ARGUMENT", message);

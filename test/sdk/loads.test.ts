@@ -158,7 +158,7 @@ describe("without the cache", () => {
     await expect(unknown).rejects.toMatchObject({ code: "UNKNOWN_NAMESPACE" });
     await expect(items().getOrLoad("", load)).rejects.toMatchObject({ code: "KEY_TOO_LARGE" });
     const late = items().getOrLoad("k", load, { hardTimeout: "2m" });
-    await expect(late).rejects.toThrow(/hardTimeout is 120000; allowed are 1 to 60000/);
+    await expect(late).rejects.toThrow(/hardTimeout is 120000; expected 1 to 60000/);
     expect(load).not.toHaveBeenCalled();
   });
 });

@@ -163,7 +163,7 @@ describe("data", () => {
 
 describe("refusals", () => {
   const cases: [name: string, method: string, request: Message, code: string, text: RegExp][] = [
-    ["an empty key", "Get", key(""), "KEY_TOO_LARGE", /0 bytes; allowed are 1 to 65536/],
+    ["an empty key", "Get", key(""), "KEY_TOO_LARGE", /0 bytes; expected 1 to 65536/],
     ["an oversized key", "Get", key("k".repeat(65_537)), "KEY_TOO_LARGE", /65537 bytes/],
     [
       "an unknown namespace",
@@ -184,14 +184,14 @@ describe("refusals", () => {
       "Set",
       { ...key("k"), ttl_ms: -1 },
       "INVALID_ARGUMENT",
-      /ttl_ms is -1; allowed/,
+      /ttl_ms is -1; expected/,
     ],
     [
       "a ttl of zero",
       "Set",
       { ...key("k"), ttl_ms: 0 },
       "INVALID_ARGUMENT",
-      /ttl_ms is 0; allowed/,
+      /ttl_ms is 0; expected/,
     ],
     [
       "too many tags",
@@ -220,7 +220,7 @@ describe("refusals", () => {
       "Batch",
       { items: [] },
       "INVALID_ARGUMENT",
-      /items is 0; allowed are 1 to 4096/,
+      /items is 0; expected 1 to 4096/,
     ],
     [
       "a bound without its mode",

@@ -113,8 +113,8 @@ it("passes the lease of a unary caller that no longer waits to the next", async 
 it.each([
   ["Get", { lease: "IF_MISS", read_mode: "ANY" }, /lease.*LINEARIZABLE/],
   ["Get", { wait_ms: 5 }, /wait_ms requires lease/],
-  ["Get", { lease: "IF_MISS", wait_ms: 60_001 }, /wait_ms is 60001; allowed are 0 to 60000/],
-  ["Get", { lease: "IF_MISS", lease_ms: -1 }, /lease_ms is -1; allowed are 1 to 60000/],
+  ["Get", { lease: "IF_MISS", wait_ms: 60_001 }, /wait_ms is 60001; expected 0 to 60000/],
+  ["Get", { lease: "IF_MISS", lease_ms: -1 }, /lease_ms is -1; expected 1 to 60000/],
   ["Fill", { value: Buffer.from("v") }, /token \(0 bytes\)/],
   ["Fill", { token: Buffer.from([1]) }, /value, not_found or failed/],
 ])("refuses a %s of %j by name", async (method, request, text) => {

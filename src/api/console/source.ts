@@ -130,7 +130,7 @@ export class NodeConsole implements ConsoleSource {
     respond: (changed: Changed) => void,
   ): void {
     const { admin, resharding } = this.#parts.backend;
-    const reason = "asked for on the console";
+    const reason = "requested in the console";
     switch (action.kind) {
       case "fail-over":
         admin.failoverShard({ shard: action.shard, to: action.to, reason }, terms, respond);

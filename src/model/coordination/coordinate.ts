@@ -63,8 +63,8 @@ type Windows = Extract<ValueOf<typeof stored>, { kind: "limit" }>["windows"];
 /** Periods that are counted under one key. */
 const windowsMax = 8;
 
-const questions = message(question, { what: "a question about a limit or lock", format });
-const answers = message(answer, { what: "an answer about a limit or lock", format });
+const questions = message(question, { what: "a rate limit or lock request", format });
+const answers = message(answer, { what: "a rate limit or lock response", format });
 const values = message(stored, { what: "a limit or lock", format });
 
 export const encodeQuestion = questions.encode;
@@ -214,7 +214,7 @@ function limit(before: Windows, asked: Limit, items: PlainItems): Uint8Array {
     const endOf = (one: Windows[number]) => (one.marks.at(-1)?.at ?? 0) + one.periodMs;
     const others = before.filter((one) => one !== own && endOf(one) > now);
     if (others.length >= windowsMax) {
-      throw new CacheError("INVALID_ARGUMENT", `a key has limits of ${windowsMax} periods at most`);
+      throw new CacheError("INVALID_ARGUMENT", `a key can have at most ${windowsMax} periods`);
     }
     const windows = [...others, { periodMs, marks }];
     keep(items, { kind: "limit", windows }, Math.max(...windows.map(endOf)));
@@ -251,7 +251,7 @@ function decoded(bytes: Uint8Array): ValueOf<typeof stored> | undefined {
 }
 
 function taken(what: string): CacheError {
-  return new CacheError("INVALID_ARGUMENT", `the key has a value that is no ${what}`);
+  return new CacheError("INVALID_ARGUMENT", `the key's value is not a ${what}; use another key`);
 }
 
 /** Why a namespace is not for locks, and what to set; undefined = it is. */

@@ -64,7 +64,7 @@ export class Greeter {
     const { cluster } = theirs;
     if (cluster !== "" && this.cluster !== "" && cluster !== this.cluster) {
       if (isSuccessor(cluster, this.cluster)) this.successor = clusterId(cluster);
-      return `${peer} there belongs to cluster ${cluster}, ${this.#self} to ${this.cluster}`;
+      return `${peer} belongs to cluster ${cluster}, but ${this.#self} to ${this.cluster}`;
     }
     const version = Math.max(this.#version, theirs.version);
     const tooOld = [

@@ -129,7 +129,7 @@ export class AdminClient {
     },
     options: AdminOptions = {},
   ): Promise<ChangeView> {
-    const { shard, to = "", force = false, reason = "asked by an operator" } = change;
+    const { shard, to = "", force = false, reason = "requested by an operator" } = change;
     return this.#calls.change(admin.failoverShard, { shard, to, force, reason }, options);
   }
 

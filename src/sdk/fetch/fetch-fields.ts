@@ -71,7 +71,7 @@ export function tagsOf(tags: readonly string[], countMax = tagsPerItemMax): read
   for (const tag of tags) {
     const { length } = new TextEncoder().encode(wellFormed("a tag", tag));
     if (length < 1 || length > tagBytesMax) {
-      throw invalid(`a tag has ${length} bytes; allowed are 1 to ${tagBytesMax}`);
+      throw invalid(`a tag has ${length} bytes; expected 1 to ${tagBytesMax}`);
     }
   }
   return tags;

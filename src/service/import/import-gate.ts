@@ -191,5 +191,5 @@ function answerOf(end: TaskEnd): RelayAnswer {
   } catch {
     // The same as any other answer that does not fit.
   }
-  return { kind: "failed", code: "INTERNAL", message: "the importer's answer is malformed" };
+  return { kind: "failed", code: "INTERNAL", message: "the importer's response is malformed" };
 }

@@ -57,7 +57,7 @@ export class ImportedCache implements ClientCache {
       request.kind === "step" &&
       isCoordination(payloadBytes(request.call))
     ) {
-      const text = `namespace ${namespace} takes locks and limits after its import has switched`;
+      const text = `namespace ${namespace} rejects locks and rate limits until its import cutover`;
       respond({ ok: false, error: new CacheError("INVALID_ARGUMENT", text) });
     } else this.#runHere(request, options, respond);
   }
@@ -187,5 +187,5 @@ function globOf(prefix: Uint8Array): Uint8Array {
 }
 
 function unexpected(): CacheError {
-  return new CacheError("INTERNAL", "the importer answered something else than it was asked");
+  return new CacheError("INTERNAL", "unexpected response from the importer");
 }

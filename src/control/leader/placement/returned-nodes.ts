@@ -61,7 +61,7 @@ function* comeSince(
 function fill(node: NodeId, state: ControlState, book: ProposalBook): boolean {
   const items = planShares(state, [node]);
   if (items.length <= (loadsOf(state).get(node)?.copies ?? 0)) return false;
-  const reason = `${node} came without data`;
+  const reason = `${node} has started empty`;
   const shards = items.map(({ shard }) => shard);
   book.propose(
     { kind: "begin-moves", items, together: true, parent: 0, reason },
