@@ -52,6 +52,8 @@ describe("raft recover", () => {
 
     expect(await endOf(stranger)).toBe(1);
     expect(stranger.errors()).toContain(`was replaced by cluster ${after.clusterId}`);
+    // A node that has been given primaries cannot be removed below without a drain.
+    await eventually(() => admin.setCluster({ auto_balance: "off" }));
     const again = cluster.join("n2", "n1");
     await eventually(async () => {
       const { nodes } = await admin.status();

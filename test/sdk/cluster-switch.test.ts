@@ -10,14 +10,17 @@ import { TopologyWatcher } from "../../src/sdk/map/topology.js";
 const endpoints = ["first:1", "second:1"];
 const unavailable = { code: 14, details: "No connection established" } as ServiceError;
 
-/** @param phases for each endpoint, a letter for its cluster, or "-" while it is down */
+/**
+ * @param phases for each endpoint, a letter for its cluster, or "-" while it is down. R is the
+ * result of `raft recover` on A
+ */
 async function followedAfter(phases: readonly string[]): Promise<string> {
   let phase = "";
   let time = 0;
   const channel = (address: string) => ({
     makeUnaryRequest: (...args: unknown[]) => {
       const respond = args.at(-1) as (error: ServiceError | null, reply?: object) => void;
-      const clusterId = phase[endpoints.indexOf(address)];
+      const clusterId = phase[endpoints.indexOf(address)]?.replace("R", "A.R");
       const reply = { shards: [], nodes: [], clusterId, mapVersion: 1 };
       queueMicrotask(() => (clusterId === "-" ? respond(unavailable) : respond(null, reply)));
       return { cancel: () => undefined };
@@ -54,6 +57,8 @@ it.each([
   ["follows one recovered at an endpoint that it never needed", "AA -B", "B"],
   ["follows one recovered at an endpoint that never responded", "A- -B", "B"],
   ["follows once the rest of the old cluster has stopped", "AA BA B-", "B"],
+  ["follows a recovered cluster that it first saw beside the old one", "-A RA R-", "A.R"],
+  ["stays while a cluster from its backup runs beside it", "-A RA", "A"],
   ["follows a second recovery", "AA B- -C", "C"],
   ["follows a tunnel there and back", "A- B- A-", "A"],
   ["does not return to a leftover of the old cluster", "AA B- -A", "B"],

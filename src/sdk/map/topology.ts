@@ -5,6 +5,7 @@ import type { ClientReadableStream } from "@grpc/grpc-js";
 import type { cache } from "../../gen/messages.js";
 import { topologyServiceDefinition } from "../../gen/services.js";
 import { CacheError } from "../../model/cache-error.js";
+import { isSuccessor } from "../../model/ids.js";
 import { unsentError } from "../call/call-failure.js";
 import { askAround } from "../call/hedged.js";
 import { type BackoffOptions, backoffDelay, nextDelay } from "../call/retry-policy.js";
@@ -77,8 +78,10 @@ export class TopologyWatcher {
       const asked = router.map.clusterId === "" ? endpoints : addresses;
       this.#learn(await askAround(ask, { addresses: asked, hedgeMs, timeoutMs, now }));
     } catch (error) {
-      const [, other] =
-        [...reported].find(([at, map]) => this.#history.isSuccessor(at, map.clusterId)) ?? [];
+      // A recovered cluster may be seen beside the last nodes of the lost one, but its id names it.
+      const hasReplaced = ([at, { clusterId }]: [string, ClusterMap]): boolean =>
+        isSuccessor(clusterId, router.map.clusterId) || this.#history.isSuccessor(at, clusterId);
+      const [, other] = [...reported].find(hasReplaced) ?? [];
       if (other === undefined || this.#closed) throw error;
       const isEverywhere = endpoints.every((at) => reported.get(at)?.clusterId === other.clusterId);
       if (!this.#learn(other, isEverywhere)) throw error;
