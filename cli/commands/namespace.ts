@@ -10,6 +10,7 @@ import {
   settingRows,
 } from "../../src/model/namespace-config.js";
 import {
+  assignmentProblems,
   configTexts,
   configToApi,
   namespaceNameProblem,
@@ -97,7 +98,8 @@ function addSet(namespace: Command, register: RegisterVerb): void {
   register<ChangeOption>(set, async (context, call) => {
     const name = checkedName(argument(call, 0));
     const assignments = call.args.slice(1);
-    checkedConfig(assignments, newNamespaceConfig, "syntax");
+    const problems = assignmentProblems(assignments);
+    if (problems.length > 0) throw new UsageError(problems.join("; "));
     const { admin } = context.client;
     const before = await admin.namespace(name);
     const config = checkedConfig(assignments, before.config);
@@ -189,20 +191,11 @@ function checkedName(name: string): string {
   return name;
 }
 
-/**
- * Applies the assignments to `base`. With `syntax`, only mistakes in single fields count, since
- * conflicts between fields depend on the present config.
- */
-function checkedConfig(
-  assignments: readonly string[],
-  base: NamespaceConfig,
-  how: "all" | "syntax" = "all",
-): NamespaceConfig {
+/** Applies the assignments to `base`. */
+function checkedConfig(assignments: readonly string[], base: NamespaceConfig): NamespaceConfig {
   const parsed = parseNamespaceAssignments(assignments, base);
   if (parsed.ok) return parsed.config;
-  const problems = parsed.problems.filter((text) => how === "all" || !text.includes(" exceeds "));
-  if (problems.length === 0) return base;
-  throw new UsageError(problems.join("; "));
+  throw new UsageError(parsed.problems.join("; "));
 }
 
 function fieldsOf(assignments: readonly string[]): Record<string, string> {

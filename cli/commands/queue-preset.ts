@@ -1,11 +1,14 @@
 // The settings that `cachectl namespace create --queue` stands for.
 
+import { setTimeout as delay } from "node:timers/promises";
 import { newNamespaceConfig } from "../../src/model/namespace-config.js";
 import { canonicalName, parseNamespaceAssignments } from "../../src/model/namespace-schema.js";
 import type { Context } from "../context.js";
 
 const durable = "durable=true";
 const durableSince = 4;
+/** A new cluster serves before it has reached the newest version, which takes up to 5 s for each. */
+const upgradeWait = { everyMs: 250, looksMax: 80 };
 
 /** Job queues must lose nothing, and their scripts may use any key. */
 export const queueSettings: readonly string[] = [
@@ -41,7 +44,13 @@ export async function withQueueSettings(
 }
 
 async function versionObstacle(context: Context): Promise<string | undefined> {
-  const { version } = await context.ask("the cluster version", (admin, how) => admin.status(how));
-  if (version >= durableSince) return undefined;
-  return `it needs cluster version ${durableSince}, and this cluster has ${version}`;
+  for (let look = 1; ; look++) {
+    const status = await context.ask("the cluster version", (admin, how) => admin.status(how));
+    if (status.version >= durableSince) return undefined;
+    const isRising = status.nextVersion !== null && status.nextVersionWaitsFor.length === 0;
+    if (!isRising || look === upgradeWait.looksMax) {
+      return `it needs cluster version ${durableSince}, and this cluster has ${status.version}`;
+    }
+    await delay(upgradeWait.everyMs);
+  }
 }

@@ -42,6 +42,18 @@ export function parseNamespaceAssignments(
   assignments: readonly string[],
   base: NamespaceConfig,
 ): NamespaceParse {
+  const { fields, malformed } = splitAssignments(assignments);
+  return parseFields(fields, base, malformed);
+}
+
+/** The problems that assignments have with any base, which excludes conflicts between settings. */
+export function assignmentProblems(assignments: readonly string[]): readonly string[] {
+  const { fields, malformed } = splitAssignments(assignments);
+  const parsed = parseFields(fields, defaultNamespaceConfig, malformed, rangeProblems);
+  return parsed.ok ? [] : parsed.problems;
+}
+
+function splitAssignments(assignments: readonly string[]) {
   const fields = new Map<string, unknown>();
   const malformed: string[] = [];
   for (const assignment of assignments) {
@@ -51,7 +63,7 @@ export function parseNamespaceAssignments(
     else if (fields.has(name)) malformed.push(`${name} is given twice`);
     else fields.set(name, assignment.slice(equals + 1));
   }
-  return parseFields(fields, base, malformed);
+  return { fields, malformed };
 }
 
 /**
@@ -140,6 +152,7 @@ function parseFields(
   fields: ReadonlyMap<string, unknown>,
   base: NamespaceConfig,
   malformed: readonly string[],
+  check = findProblems,
 ): NamespaceParse {
   const problems = [...malformed];
   const changes: Partial<Record<keyof NamespaceConfig, unknown>> = {};
@@ -166,16 +179,16 @@ function parseFields(
     else problems.push(`${name}: ${shown(value)} is not ${rangeText(setting)}`);
   }
   const config: NamespaceConfig = { ...base, ...(changes as Partial<NamespaceConfig>) };
-  problems.push(...findProblems(config));
+  problems.push(...check(config));
   return problems.length === 0 ? { ok: true, config } : { ok: false, problems };
 }
 
+function rangeProblems(config: NamespaceConfig): string[] {
+  return settingRows.flatMap(([key, setting]) => problemOf(setting, config[key]) ?? []);
+}
+
 function findProblems(config: NamespaceConfig): string[] {
-  const problems: string[] = [];
-  for (const [key, setting] of settingRows) {
-    const problem = problemOf(setting, config[key]);
-    if (problem !== undefined) problems.push(problem);
-  }
+  const problems = rangeProblems(config);
   if (config.ttlMaxMs > 0 && config.ttlDefaultMs > config.ttlMaxMs) {
     problems.push(`ttl_default: ${config.ttlDefaultMs} exceeds ttl_max of ${config.ttlMaxMs}`);
   }

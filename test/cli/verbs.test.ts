@@ -136,6 +136,29 @@ describe("namespace", () => {
     expect(json).toMatchObject({ config: { ...queue, trusted_outage: 300_000 } });
   });
 
+  it.each([
+    ["waits for a new cluster's version", [], true],
+    ["warns of an old node", ["n2 runs an older release"], false],
+  ])("create --queue: %s", async (_, nextVersionWaitsFor, durable) => {
+    cluster.version = { clusterVersion: 3, nextVersion: 4, nextVersionWaitsFor };
+    if (durable) setTimeout(() => Object.assign(cluster.version, { clusterVersion: 4 }), 1000);
+    const { out, err } = await cachectl([...at, "namespace", "create", "jobs", "--queue"]);
+    expect(out).toMatch(new RegExp(`^durable +${durable}`, "m"));
+    expect(err).toContain(durable ? "--queue sets durable=true" : "durable=true is omitted");
+  });
+
+  it.each([
+    ["durable=true", "eviction=none"],
+    ["link=deletes", "ttl_max=1h"],
+    ["origin_adaptive=true", "origin_concurrency=8"],
+  ])("set %s: accepted if the namespace already has %s", async (change, present) => {
+    await cachectl([...at, "namespace", "create", "users"]);
+    const set = [...at, "namespace", "set", "users"];
+    expect((await cachectl([...set, change])).code).toBe(2);
+    await cachectl([...set, present]);
+    expect((await cachectl([...set, change])).code).toBe(0);
+  });
+
   it("create, get, set, flush and delete", async () => {
     const created = await cachectlJson(
       [...at, "namespace", "create", "users"].concat([

@@ -3,6 +3,7 @@
 
 import { cache } from "../../src/gen/messages.js";
 import { defaultNamespaceConfig } from "../../src/model/namespace-config.js";
+import { configToMessage } from "../../src/model/namespace-schema.js";
 import type { FakeCluster, FakeNamespace } from "./fake-cluster.js";
 import { type FakeNode, Refusal } from "./fake-node.js";
 
@@ -282,6 +283,7 @@ export class FakeAdmin {
 }
 
 function namespaceMessage(namespace: FakeNamespace): cache.v1.Namespace.$Properties {
-  const { name, configVersion, generation, config } = namespace;
+  const { name, configVersion, generation } = namespace;
+  const config = configToMessage(namespace.config);
   return { name, configVersion, generation, effectiveVersion: configVersion, config };
 }
