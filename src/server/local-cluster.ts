@@ -58,8 +58,8 @@ const flagSpecs: FlagSpecs = {
 const nodesMax = 64;
 /** Milliseconds before the starter reports that the cluster is not complete yet. */
 const patienceMs = 15_000;
-/** Milliseconds that the nodes have to write their copies before they are killed. */
-const stopMsMax = 28_000;
+/** Milliseconds after their own stop timeout at which the nodes are killed. */
+const stopGraceMs = 3000;
 /** Milliseconds before the starter explains why stopping takes so long. */
 const quietStopMs = 1500;
 
@@ -237,7 +237,8 @@ class LocalCluster {
     this.#stopping = true;
     this.#waiting.abort();
     for (const one of this.#processes) one.stop();
-    const force = setTimeout(kill, stopMsMax);
+    const stopMsMax = Math.max(0, ...this.#processes.map((one) => one.stopMsMax));
+    const force = setTimeout(kill, stopMsMax + stopGraceMs);
     const word = "Writing the cache to disk; press Ctrl-C again to discard it.\n";
     setTimeout(() => process.stdout.write(word), quietStopMs).unref();
     Promise.all(this.#processes.map((one) => one.ended)).then(

@@ -124,7 +124,7 @@ function sayWhatIsAwaited({ node }: RunningNode, say: (line: string) => void): v
 
 function greet(config: NodeConfig): void {
   const http = config.http === "" ? "" : `, http ${config.http}`;
-  if (process.send !== undefined) tellStarter({ kind: "started" });
+  if (process.send !== undefined) tellStarter({ kind: "started", stopMsMax: config.stopMsMax });
   // With the log on standard output, the log itself says this, and readers expect only JSON.
   else if (config.log !== undefined) {
     process.stdout.write(`${config.id}: listening on ${config.listen}${http}, log ${config.log}\n`);

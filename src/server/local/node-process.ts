@@ -11,6 +11,8 @@ export class NodeProcess {
   readonly node: PlannedNode;
   /** Resolves with a short reason when the process ends. */
   readonly ended: Promise<string>;
+  /** Its `--stop-timeout`; until it has started, the least default. */
+  stopMsMax = 25_000;
   readonly #child: ChildProcess;
   #alive = true;
   #lastWord: string | undefined;
@@ -26,6 +28,7 @@ export class NodeProcess {
     });
     closeSync(output);
     this.#child.on("message", (notice: NodeNotice) => {
+      if (notice.kind === "started") this.stopMsMax = notice.stopMsMax;
       if (notice.kind !== "failed") return;
       this.#lastWord = notice.message;
       this.#storeIsLost = notice.storeIsLost;

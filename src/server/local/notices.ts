@@ -1,7 +1,8 @@
 // The IPC messages between `holdfast dev` and its nodes.
 
 export type NodeNotice =
-  | { readonly kind: "started" }
+  /** `stopMsMax` is its `--stop-timeout`, which grows with its memory. */
+  | { readonly kind: "started"; readonly stopMsMax: number }
   /** The node ends. `message` is one line. `storeIsLost`: it cannot open its store again. */
   | { readonly kind: "failed"; readonly message: string; readonly storeIsLost: boolean };
 
