@@ -171,7 +171,7 @@ class Run {
     const { durable } = this.#plan;
     if (durable !== undefined) this.#durable.check(isHazardous(durable, Object.keys(this.#counts)));
     checkHistory(cluster.history, workloadNamespaces, {
-      coldStarts: (_namespace, key) => cluster.coldStartsOf(slotOf(utf8(key))),
+      coldStarts: (namespace, key) => cluster.coldStartsOf(slotOf(utf8(key)), namespace),
       clockSlackMs: this.#stoodStillMs,
       heldMs: this.#heldMs,
       shiftedMs: this.#shiftedMs,

@@ -427,7 +427,7 @@ export class Stage {
     this.eventually("a quiet cluster", () => this.isWhole(), limitMs);
     cluster.checkAtEnd();
     checkHistory(cluster.history, workloadNamespaces, {
-      coldStarts: (_namespace, key) => cluster.coldStartsOf(slotOf(utf8(key))),
+      coldStarts: (namespace, key) => cluster.coldStartsOf(slotOf(utf8(key)), namespace),
       clockSlackMs: this.#stoodStillMs,
     });
     cluster.checkNearAnswers();

@@ -134,15 +134,19 @@ export class SimCluster {
   readonly #coldStartWatch = new ColdStartWatch(this);
   readonly #raft = new RaftWatch();
   readonly #replies: ReplyWatch;
-  /** True times at which shards started empty, and their slots. */
-  readonly #coldStarts: { readonly at: number; readonly slots: SlotRange | undefined }[] = [];
+  /** True times at which shards started empty, their slots, and the namespaces that did not. */
+  readonly #coldStarts: {
+    readonly at: number;
+    readonly slots: SlotRange | undefined;
+    readonly kept: readonly string[];
+  }[] = [];
   /** Each shard's record whenever it got other slots, the oldest first. */
   readonly #extents: Shard[] = [];
   /** What each process had applied before its present step. */
   readonly #appliedBefore = new WeakMap<NodeDriver, number>();
   /** Epochs in which followers took over. */
   readonly #promotions = new Set<number>();
-  /** Shards whose items may be stale from an epoch on, since nobody knows how long they rested. */
+  /** Shards whose items may miss from an epoch on: of unknown downtime, or partly restored. */
   readonly #distrusted: Loss[] = [];
   /** The voters in the nodes' configuration; undefined = the first few nodes. */
   #voters: readonly GroupMember[] | undefined;
@@ -317,8 +321,9 @@ export class SimCluster {
   }
 
   /** When the shard of a slot started empty. */
-  coldStartsOf(slot: number): readonly number[] {
-    const ours = this.#coldStarts.filter(({ slots }) => {
+  coldStartsOf(slot: number, namespace = ""): readonly number[] {
+    const ours = this.#coldStarts.filter(({ slots, kept }) => {
+      if (kept.includes(namespace)) return false;
       return slots !== undefined && slots.lo <= slot && slot <= slots.hi;
     });
     return ours.map(({ at }) => at);
@@ -487,6 +492,12 @@ export class SimCluster {
     const staleAt = stale?.index ?? 0;
     const began = { coldAt, staleAt, inherited, parent, idSince, mergedThrough: merge?.last };
     this.ledger.epochBegan({ shard, epoch, ordinal, beginning, ...began });
+    if (!copy.replica.isPartial) return;
+    // What an incomplete checkpoint lacks counts as evicted (§12).
+    const kept = [...copy.store.namespaces()].filter(({ config }) => config.eviction === "none");
+    const names = kept.map(({ name }) => name);
+    this.#startedEmpty(shard, epoch, names);
+    this.#distrusted.push({ shard, toEpoch: epoch, keptThrough: 0 });
   }
 
   /** A primary makes all items stale. That is forgiven if it cannot tell how long they rested. */
@@ -548,8 +559,8 @@ export class SimCluster {
   }
 
   /** From now on clients may miss what the shard had. */
-  #startedEmpty(shard: ShardId, index: number): void {
-    this.#coldStarts.push({ at: this.now, slots: this.#slotsAt(shard, index) });
+  #startedEmpty(shard: ShardId, index: number, kept: readonly string[] = []): void {
+    this.#coldStarts.push({ at: this.now, slots: this.#slotsAt(shard, index), kept });
   }
 }
 
