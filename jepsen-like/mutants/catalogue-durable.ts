@@ -21,6 +21,14 @@ export const durableMutants: readonly Mutant[] = [
     seedsMax: 3,
   },
   {
+    name: "unreadable-journal-given-up",
+    rule: "§21 a journal that cannot be read is not offered as empty",
+    at: "unreadable-is-not-lost",
+    change: dropped,
+    scenarios: ["journal-unreadable"],
+    seedsMax: 3,
+  },
+  {
     name: "segments-deleted-early",
     rule: "§21 a segment stays until newer bases cover its slots",
     at: "segments-await-newer-bases",

@@ -1,6 +1,10 @@
 // A durable queue on a real node and a real disk. `npm run check:crashes` does this 20 times on
 // three nodes.
+import { readdirSync, rmSync, symlinkSync } from "node:fs";
+import { join } from "node:path";
 import { expect, it } from "vitest";
+import { cachectl } from "../cli/run-cachectl.js";
+import { eventually } from "../eventually.js";
 import { BenchCluster } from "../support/cluster.js";
 import { PortBlock } from "../support/port-block.js";
 import { createQueueDatabase, queueDatabase } from "./all-programs.js";
@@ -14,4 +18,39 @@ it("loses no BullMQ job when the only node is killed", async () => {
   const address = { host: "127.0.0.1", port: basePort + 50, db: queueDatabase };
   const trial = await crashTrial(cluster, { nodes: ["n1"], rounds: 2, address });
   expect(trial).toMatchObject({ lost: 0, outcomes: { exact: 2 } });
+});
+
+it("shows a queue that waits for an unreadable journal, until an operator gives it up", async () => {
+  await using ports = await PortBlock.reserve(1);
+  await using cluster = await BenchCluster.start({ nodes: 1, basePort: ports.base });
+  await createQueueDatabase(cluster.client, { durable: "true" });
+  const write = () => cluster.client.namespace("jobs").set("job", new Uint8Array(1));
+  await eventually(write);
+  const node = cluster.program("n1");
+  node.kill();
+  await node.ended();
+  const folder = join(cluster.folderOf("n1"), "journal");
+  for (const name of readdirSync(folder)) {
+    // Unlike a missing permission, a link to itself also stops root.
+    rmSync(join(folder, name));
+    symlinkSync(name, join(folder, name));
+  }
+  node.start();
+
+  const run = (...args: string[]) => cachectl(["--endpoints", `${cluster.addresses}`, ...args]);
+  const page = (path: string) => fetch(`http://127.0.0.1:${ports.base + 100}${path}`);
+  const advice = /jobs is closed and waits for n1: .?cachectl namespace recover jobs/;
+  await eventually(async () => expect((await run("status")).out).toMatch(advice), 200);
+  const metrics = async () => (await page("/metrics")).text();
+  await eventually(async () => expect(await metrics()).toContain("holdfast_namespaces_closed 1"));
+  let shown = "";
+  for await (const chunk of (await page("/console/stream")).body ?? []) {
+    shown += Buffer.from(chunk).toString();
+    if (advice.test(shown)) break;
+  }
+  expect(shown).toMatch(advice);
+
+  await eventually(async () => expect((await run("namespace", "recover", "jobs")).code).toBe(0));
+  await eventually(write);
+  expect((await run("losses")).out).toContain("lost: no node had the durable namespaces");
 });

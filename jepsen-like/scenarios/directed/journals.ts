@@ -263,6 +263,22 @@ const damaged: Directed = {
   },
 };
 
+const unreadable: Directed = {
+  name: "journal-unreadable",
+  rule: "§21 a shard stays closed while its only journal cannot be read",
+  knobs: knobsWith(1),
+  script(stage) {
+    const written = prepare(stage, { recoveryTimeoutMs: 1000 });
+    const { journal } = stage.primary(0).disk;
+    journal.fault = "unreadable";
+    stage.cluster.scheduler.after(4000, () => {
+      journal.fault = undefined;
+    });
+    demandOutcome(stage, crashAll(stage), "exact");
+    written.check();
+  },
+};
+
 const fullPrimary: Directed = {
   name: "journal-full-on-a-primary",
   rule: "§21 a primary whose disk fails hands its shard over, and leaves the recovery set",
@@ -318,6 +334,7 @@ export const journalScenarios: readonly Directed[] = [
   weakened,
   resharded,
   damaged,
+  unreadable,
   fullPrimary,
   fullLast,
 ];

@@ -13,8 +13,8 @@ type File = { parts: Uint8Array[]; length: number; synced: number; isListed: boo
 export type PowerCut = "lost" | "random";
 
 export class SimJournal {
-  /** `full` = appends fail, perhaps after a part; `failing` = syncs do. */
-  fault: "full" | "failing" | undefined;
+  /** `full` = appends fail, perhaps after a part; `failing` = syncs do; `unreadable` = reads. */
+  fault: "full" | "failing" | "unreadable" | undefined;
   /** Milliseconds that a sync or a read takes, at most. */
   delayMsMax = 4;
   /** No sync ends before this true time. */
@@ -73,7 +73,8 @@ export class SimJournal {
       read: (number, { at, length }, done) => {
         later(() => {
           const file = this.#files.get(number);
-          done(file ? contentsOf(file).slice(at, at + length) : { message: "no such file" });
+          if (this.fault === "unreadable") done({ message: "permission denied" });
+          else done(file ? contentsOf(file).slice(at, at + length) : { message: "no such file" });
         });
       },
       remove: (number) => void this.#files.delete(number),

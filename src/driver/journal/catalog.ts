@@ -15,6 +15,8 @@ export type Segment = {
   readonly file: number;
   /** undefined = it is unreadable, so it may have had any slots. */
   readonly header: SegmentHeader | undefined;
+  /** Why the disk did not return its header. Unlike damage, this may pass. */
+  readonly readError?: string;
   /** `open` = a replica appends to it. The others never change their contents. */
   state: "open" | "closed" | "synced" | "failed";
   /** Whether this process has synced it up to the end of its base. */
@@ -23,6 +25,7 @@ export type Segment = {
   bytes: number;
 };
 
+type Found = Pick<Segment, "header" | "readError"> | "torn";
 type Done = (error: StoreError | undefined) => void;
 
 const allSlots: SlotRange = { lo: 0 as Slot, hi: (slotCount - 1) as Slot };
@@ -37,23 +40,28 @@ export class Catalog {
   isLoaded: boolean;
   readonly #segments = new Map<number, Segment>();
   readonly #earlier: readonly number[];
+  readonly #storeId: StoreId;
 
-  constructor(files: JournalFiles) {
+  constructor(files: JournalFiles, storeId: StoreId) {
+    this.#storeId = storeId;
     this.files = files;
     this.#earlier = files.list();
     this.isLoaded = this.#earlier.length === 0;
   }
 
   /** Reads the headers of earlier processes. Segments of another store are left alone. */
-  *load(storeId: StoreId): Task<void> {
-    for (const file of this.#earlier) {
-      const header = yield* this.#headerOf(file);
-      if (header === "torn") this.files.remove(file);
-      else if (header === undefined || header.storeId === storeId) {
-        this.#segments.set(file, { file, header, state: "closed", hasSyncedBase: false, bytes: 0 });
-      }
-    }
+  *load(): Task<void> {
+    for (const file of this.#earlier) this.#enter(file, yield* this.#headerOf(file));
     this.isLoaded = true;
+  }
+
+  /** Tries again to read the headers that the disk did not return. */
+  *reload(): Task<void> {
+    for (const { file, readError } of this.newestFirst()) {
+      if (readError === undefined) continue;
+      const found = yield* this.#headerOf(file);
+      if (this.get(file)?.readError !== undefined) this.#enter(file, found);
+    }
   }
 
   get(file: number): Segment | undefined {
@@ -138,7 +146,15 @@ export class Catalog {
     return header.parents.flatMap(({ file }) => this.#segments.get(file) ?? []);
   }
 
-  *#headerOf(file: number): Task<SegmentHeader | "torn" | undefined> {
+  #enter(file: number, found: Found): void {
+    this.#segments.delete(file);
+    if (found === "torn") this.files.remove(file);
+    else if (found.header === undefined || found.header.storeId === this.#storeId) {
+      this.#segments.set(file, { file, state: "closed", hasSyncedBase: false, bytes: 0, ...found });
+    }
+  }
+
+  *#headerOf(file: number): Task<Found> {
     let header: SegmentHeader | undefined;
     try {
       const isSound = yield* readSegment({
@@ -150,9 +166,9 @@ export class Catalog {
           return undefined;
         },
       });
-      return header ?? (isSound ? "torn" : undefined);
-    } catch {
-      return undefined;
+      return header === undefined && isSound ? "torn" : { header };
+    } catch (error) {
+      return { header, readError: error instanceof Error ? error.message : String(error) };
     }
   }
 }

@@ -62,7 +62,7 @@ export class Journals {
   constructor(options: JournalsOptions) {
     const { self, storeId, files, clock, timers, logger, metrics } = options;
     this.#options = options;
-    const catalog = new Catalog(files);
+    const catalog = new Catalog(files, storeId);
     this.#catalog = catalog;
     this.recoveries = new Recoveries({ ...options, catalog, onProgress: this.#tendSoon });
     this.#surroundings = {
@@ -110,7 +110,7 @@ export class Journals {
   }
 
   *#load(): Task<void> {
-    yield* this.#catalog.load(this.#options.storeId);
+    yield* this.#catalog.load();
     this.#tendSoon();
   }
 

@@ -198,11 +198,14 @@ export class Recoveries {
   }
 
   *#survey({ slots, recovery }: Shard, attempt: Attempt): Task<void> {
-    const { catalog, self, state } = this.#parts;
+    const { catalog, self, state, logger } = this.#parts;
     const namespaces = durableNamespaces(state()).filter(({ id }) => {
       return recovery?.namespaces.includes(id);
     });
     attempt.survey = yield* survey(catalog, { slots, namespaces, incarnation: self.incarnation });
+    for (const [file, { isDamaged, bytes }] of attempt.survey.scans) {
+      if (isDamaged) logger.error("journal segment is damaged", { file, validBytes: bytes });
+    }
     attempt.phase = "surveyed";
   }
 

@@ -56,6 +56,7 @@ const missing = Number.POSITIVE_INFINITY;
 
 /** @throws {Error} when a file cannot be read */
 export function* survey(catalog: Catalog, question: SurveyQuestion): Task<Survey> {
+  yield* catalog.reload();
   const scanner = new Scanner(catalog);
   const namespacesIn = (slots: SlotRange): NamespaceRecord[] =>
     question.namespaces.filter((namespace) => hasItemsIn(namespace, slots));
@@ -80,6 +81,10 @@ export function* survey(catalog: Catalog, question: SurveyQuestion): Task<Survey
     }
   }
   const hasAllSlots = open.every((slots) => namespacesIn(slots).length === 0);
+  const readError = catalog.newestFirst().find((one) => one.readError !== undefined)?.readError;
+  // An offer without these slots would give up data that a `chown` might bring back.
+  // ⚑ unreadable-is-not-lost
+  if (!hasAllSlots && readError !== undefined) throw new Error(readError);
   pieces.sort((a, b) => a.slots.lo - b.slots.lo);
   return {
     pieces,
