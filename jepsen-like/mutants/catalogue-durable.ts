@@ -29,6 +29,14 @@ export const durableMutants: readonly Mutant[] = [
     seedsMax: 3,
   },
   {
+    name: "journal-outgrows-its-base",
+    rule: "§21 writes wait for syncs while a full segment has no synced base",
+    at: "writes-await-a-slow-base",
+    change: dropped,
+    scenarios: ["journal-under-fast-writes"],
+    seedsMax: 3,
+  },
+  {
     name: "segments-deleted-early",
     rule: "§21 a segment stays until newer bases cover its slots",
     at: "segments-await-newer-bases",

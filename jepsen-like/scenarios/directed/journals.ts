@@ -178,6 +178,29 @@ const compacted: Directed = {
   },
 };
 
+const outpaced: Directed = {
+  name: "journal-under-fast-writes",
+  rule: "§21 the journal stays bounded when writes are faster than a base or its sync",
+  knobs: knobsWith(1),
+  script(stage) {
+    prepare(stage).fill(100);
+    const node = stage.primary(0);
+    const { journal } = node.disk;
+    const live = node.running?.driver.shard(stage.shard(0).id)?.store.usage().bytes ?? 0;
+    // Each of two segments has the simulator's slack, and the writes in flight.
+    const bound = 4 * live + 2 * 24 * 1024;
+    for (const hangMs of [0, 800]) {
+      journal.hangsUntil = stage.now + hangMs;
+      for (let round = 0; round < 80; round++) {
+        const puts = Array.from({ length: 12 }, (_, at) => beginPut(stage, node, `key-${at}`, ""));
+        stage.eventually("their replies", () => puts.every(isStored));
+        stage.runFor(10);
+        stage.demand(journal.bytes < bound, "I22", `${journal.bytes} bytes for ${live} live ones`);
+      }
+    }
+  },
+};
+
 const powerCut: Directed = {
   name: "journal-written-after-a-power-cut",
   rule: "§21 with journal=written, a power cut loses only the last second, and is recorded",
@@ -330,6 +353,7 @@ export const journalScenarios: readonly Directed[] = [
   beside,
   flushed,
   compacted,
+  outpaced,
   powerCut,
   weakened,
   resharded,

@@ -42,6 +42,11 @@ export class SegmentWriter {
     return this.#cursor === walkEnd;
   }
 
+  /** Whether the base is unfinished, and less than twice the size of the records beside it. */
+  get isBaseBehind(): boolean {
+    return !this.hasBase && this.baseBytes < 2 * (this.segment.bytes - this.baseBytes);
+  }
+
   /** @param store undefined = the segment only marks the end of journaling */
   begin(store: ShardStore | undefined): void {
     this.#write(frameKinds.header, segmentHeader.encode(this.header));

@@ -54,6 +54,8 @@ const shrinkCheckMs = 10_000;
 const retryMs = { first: 1000, most: 8000 };
 /** A base scans all items of the shard, so each of them postpones the next by this many bytes. */
 const slackPerItem = 16;
+/** The most chunks that a base writes in one turn to keep up with the records. */
+const chunksPerTurnMax = 32;
 
 export class ShardJournal implements CopyJournal {
   /** Whether the disk failed, and no later segment is ready yet. */
@@ -323,7 +325,9 @@ export class ShardJournal implements CopyJournal {
       this.#attempt(() => {
         // The chunk shows their effects, and a page edit must not be applied twice.
         this.#writeBuffered(writer);
-        writer.writeChunk(this.#copy().store, pace.chunkBytes);
+        let chunks = 0;
+        do writer.writeChunk(this.#copy().store, pace.chunkBytes);
+        while (writer.isBaseBehind && ++chunks < chunksPerTurnMax);
         this.#wrote(none);
         if (!writer.hasBase) this.#continueBase(writer);
       });
@@ -336,8 +340,14 @@ export class ShardJournal implements CopyJournal {
     const { slackBytes } = this.#parts.pace;
     const { header, segment, baseBytes } = writer;
     this.#reviewAtBytes = segment.bytes + slackBytes / 8;
-    if (!segment.hasSyncedBase || segment.bytes <= slackBytes) return;
+    if (segment.bytes <= slackBytes) return;
     const limit = this.#limit();
+    if (!segment.hasSyncedBase) {
+      // No segment can be deleted yet, so only backpressure bounds the disk use.
+      // ⚑ writes-await-a-slow-base
+      if (segment.bytes > limit) this.#isStrict = true;
+      return;
+    }
     const isWorthwhile = segment.bytes - baseBytes >= slackBytes || 2 * limit < this.#firstLimit;
     if (isWorthwhile && segment.bytes > limit) this.#rotate(header.mode);
     else this.#watchSize(writer);
