@@ -7,7 +7,7 @@ import type { Context } from "../context.js";
 
 const durable = "durable=true";
 const durableSince = 4;
-/** A new cluster serves before it has reached the newest version, which takes up to 5 s for each. */
+/** A new cluster serves before it reaches the newest version. Each step takes up to 5 s. */
 const upgradeWait = { everyMs: 250, looksMax: 80 };
 
 /** Job queues must lose nothing, and their scripts may use any key. */
