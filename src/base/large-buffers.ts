@@ -5,7 +5,7 @@
 export const largeBufferBytes = 1024 * 1024;
 /** Room for the headers around a value whose size is a power of two. */
 const headerBytes = 128 * 1024;
-const sparesMax = 16;
+const spareBytesMax = 36 * 1024 * 1024;
 
 /** A reference that the collector may clear, so that an idle process keeps nothing. */
 type Spare = { deref(): ArrayBuffer | undefined };
@@ -16,7 +16,7 @@ export type LargeBufferHost = {
   readonly onTake: () => void;
 };
 
-const spares: Spare[] = [];
+const spares: { readonly bytes: number; readonly buffer: Spare }[] = [];
 let host: LargeBufferHost | undefined;
 
 /** Turns reuse on. Only nodes do. */
@@ -29,9 +29,8 @@ export function takeLargeBuffer(least: number): ArrayBuffer {
   const bytes = Math.max(largeBufferBytes, sizeClassOf(least - headerBytes)) + headerBytes;
   host?.onTake();
   for (let at = spares.length - 1; at >= 0; at--) {
-    const spare = spares[at]?.deref();
-    if (spare !== undefined && spare.byteLength !== bytes) continue;
-    spares.splice(at, 1);
+    if (spares[at]?.bytes !== bytes) continue;
+    const spare = spares.splice(at, 1)[0]?.buffer.deref();
     if (spare !== undefined) return spare;
   }
   return new ArrayBuffer(bytes);
@@ -40,7 +39,9 @@ export function takeLargeBuffer(least: number): ArrayBuffer {
 /** Takes back a buffer that nothing refers to any more. Small ones are left to the collector. */
 export function giveLargeBuffer(buffer: ArrayBufferLike): void {
   if (buffer.byteLength <= largeBufferBytes || !(buffer instanceof ArrayBuffer)) return;
-  if (host !== undefined && spares.push(host.keep(buffer)) > sparesMax) spares.shift();
+  if (host === undefined) return;
+  spares.push({ bytes: buffer.byteLength, buffer: host.keep(buffer) });
+  while (spares.reduce((sum, { bytes }) => sum + bytes, 0) > spareBytesMax) spares.shift();
 }
 
 /** There are four classes for each power of two. */

@@ -30,6 +30,8 @@ export const limits = {
   batchItemsMax: 4096,
   /** Unanswered operations on one request stream. */
   sessionOperationsMax: 16_384,
+  /** Bytes of unanswered large writes beyond which a node stops reading their stream. */
+  sessionLargeBytesMax: 12 * mib,
   /**
    * Bytes of replies that may wait on one request stream before it stops reading requests. They
    * make up one frame, and most languages' clients accept frames only up to 4 MiB.

@@ -22,13 +22,14 @@ export function guardAgainstGarbage(memoryBytes: number): void {
     if (process.memoryUsage.rss() < memoryBytes + usualBytes) return;
     collect ??= collector();
     collect();
-    // The buffers are freed in the background, so the next call finds the new minimum.
-    least = Number.POSITIVE_INFINITY;
+    least = getHeapStatistics().external_memory;
   };
   reuseLargeBuffers({ keep: (buffer) => new WeakRef(buffer), onTake });
 }
 
 function collector(): () => void {
+  // On a busy machine, a background thread would free the buffers too late.
+  setFlagsFromString("--no-concurrent-array-buffer-sweeping");
   setFlagsFromString("--expose-gc");
   return runInNewContext("gc") as () => void;
 }

@@ -122,6 +122,17 @@ describe("a session", () => {
     await stream.end();
   });
 
+  it("reads no further while large writes are unanswered", async () => {
+    const stream = new Stream();
+    const epoch = await epochOf("big");
+    const set = { ...item("big"), value: Buffer.alloc(7_000_000), epoch: epoch + 1_000_000 };
+    for (const tag of [1, 2]) stream.send({ tag, deadline_ms: 500, set });
+    stream.send({ tag: 3, get: { ...item("big"), epoch } });
+    await stream.of(1, 2, 3);
+    expect(stream.results[0]?.tag).not.toBe(3);
+    await stream.end();
+  });
+
   it("frees the tag of an operation that was called off, and answers it once", async () => {
     const stream = new Stream();
     const epoch = await epochOf("off");

@@ -143,7 +143,10 @@ export class LaneQueue {
     const writer = this.#writers.pop() ?? new FrameWriter();
     writePart(writer, whole.subarray(this.#partsBytes, this.#partsBytes + partBytes), whole.length);
     this.#partsBytes += partBytes;
-    if (this.#partsBytes >= whole.length) this.#shift(frame);
+    if (this.#partsBytes >= whole.length) {
+      this.#shift(frame);
+      this.#spare(frame.writer);
+    }
     this.#write(connection, writer.written, writer);
   }
 

@@ -63,6 +63,9 @@ type Open = {
 /** The clock is read once for this many operations of a frame. */
 const operationsPerLook = 16;
 
+/** Smaller writes never pause a stream, so that a stalled shard does not delay the others. */
+const largeWriteBytes = 512 * 1024;
+
 const path = "/cache.v1.CacheService/Session";
 
 /** Serves one stream until the client ends it, or {@link finish} is called. */
@@ -82,6 +85,8 @@ export class RequestStream {
   /** In no order. A Map leaves much garbage where operations come and go. */
   readonly #open: Open[] = [];
   readonly #held: HeldSets;
+  /** The bytes of unanswered large writes, by tag. */
+  readonly #large = new Map<number, number>();
   readonly #leases: HeldLeases;
   readonly #bound: RateLimiter | undefined;
   /** Whether a frame is being read. Its answers are sent together at its end. */
@@ -106,7 +111,7 @@ export class RequestStream {
       now: () => context.clock.now(),
       stored: (tag, version, achieved) => {
         writeStored(this.#out.results, tag, resultStatus.stored, version, achieved);
-        this.#leave();
+        this.#leave(tag);
       },
       failed: (tag, error, shard) => this.#refuse(tag, withShard(error, backend.map(), shard)),
     });
@@ -177,9 +182,22 @@ export class RequestStream {
       this.#break(error);
     }
     this.#reading = false;
-    if (reader.at < limit || isSpent) this.#stream.pause();
+    if (reader.at < limit || isSpent || this.#isCongested()) this.#stream.pause();
     this.#out.send();
     if (isSpent) this.#rest();
+  }
+
+  /** Until its response, a value is also in the log, a peer's queue and the backup's buffers. */
+  #isCongested(): boolean {
+    if (this.#large.size === 0) return false;
+    let bytes = 0;
+    for (const one of this.#large.values()) bytes += one;
+    return bytes > limits.sessionLargeBytesMax;
+  }
+
+  #noteUnanswered(tag: number): void {
+    const { at, end } = this.#operation;
+    if (end - at > largeWriteBytes) this.#large.set(tag, end - at);
   }
 
   /** Yields to timers and other streams. */
@@ -196,7 +214,7 @@ export class RequestStream {
     if (this.#ended || this.#resting) return;
     if (this.#reader.at < this.#reader.buffer.length) this.#read();
     const isRead = this.#reader.at >= this.#reader.buffer.length;
-    if (isRead && !this.#resting && !this.#ending) this.#stream.resume();
+    if (isRead && !this.#resting && !this.#ending && !this.#isCongested()) this.#stream.resume();
     this.#endIfDone();
   }
 
@@ -291,6 +309,7 @@ export class RequestStream {
   #awaitCopies(tag: number, row: ShardFastPath, { sets }: FastPathRoute): void {
     const { item, now } = this.#backend.plain;
     const deadline = answerBy(this.#operation.deadlineMs || limits.defaultDeadlineMs, now);
+    this.#noteUnanswered(tag);
     row.awaitCopies(item, deadline, this.#held, this.#held.add(tag, row, sets, now));
   }
 
@@ -341,7 +360,10 @@ export class RequestStream {
         request.kind === "load" || (request.kind === "get" && request.loader !== undefined);
       this.#answer(tag, executed, epoch, mayLoad ? request.namespace : undefined);
     });
-    if (!open.answered) open.at = this.#open.push(open) - 1;
+    if (open.answered) return;
+    open.at = this.#open.push(open) - 1;
+    // A step may block until a later request of this stream wakes it.
+    if (request.kind !== "step") this.#noteUnanswered(tag);
   }
 
   /** The trace of the operation's caller. One that cannot be read does no harm. */
@@ -383,18 +405,19 @@ export class RequestStream {
       }
       results.bytes(0x0a, cache.v1.SessionResult.encode({ tag, ...result }).finish());
     }
-    this.#leave();
+    this.#leave(tag);
   }
 
   #refuse(tag: number, error: CacheError): void {
     if (this.#ended) return;
     const result = { tag, error: errorMessage(error) };
     this.#out.results.bytes(0x0a, cache.v1.SessionResult.encode(result).finish());
-    this.#leave();
+    this.#leave(tag);
   }
 
   /** Sends a written answer: with the frame being read, or at the end of the turn. */
-  #leave(): void {
+  #leave(tag: number): void {
+    if (this.#large.size > 0) this.#large.delete(tag);
     if (!this.#reading) this.#out.sendSoon();
   }
 
