@@ -113,7 +113,7 @@ function memoryControls(memory: NodeMemory, stores: Stores) {
     unevictableRatio: () => memory.budgets.unevictableRatio(),
     setPool: (weights) => memory.budgets.setPool(weights),
     capacity(passedMs, memoryBytes) {
-      const capacity = Math.floor(Math.min(memory.bytesMax(), memoryBytes * itemsPart));
+      const capacity = Math.floor(Math.min(memory.bytesMax(true), memoryBytes * itemsPart));
       memory.heat.sizeFor(capacity);
       memory.heat.pass(passedMs);
       return capacity;
@@ -123,7 +123,7 @@ function memoryControls(memory: NodeMemory, stores: Stores) {
       const { bytes } = memory;
       allowance = nextAllowance(allowance, {
         bytes,
-        bytesMax: memory.bytesMax(),
+        bytesMax: memory.bytesMax(false),
         holdings,
         isRoomAwaited,
       });

@@ -89,8 +89,8 @@ export class NodeMemory {
   readonly #arenaBytesMax: number;
   /** The present limit for `bytes`. */
   #bytesMax: number;
-  /** Whether an item did not fit since the last check. */
-  #wasFull = false;
+  /** `bytes` when an item last did not fit, since the last check. A replica may be gone by now. */
+  #fullAt: number | undefined = undefined;
   readonly #owners: (Owner | undefined)[] = [undefined];
   readonly #vacant: number[] = [];
   readonly #remains: Remains[] = [];
@@ -133,14 +133,19 @@ export class NodeMemory {
   /**
    * The present limit for `bytes`: a part of the memory, and less for a while after memory ran out.
    * Call it a few times a second.
+   * @param hasGrants without them, only a lower limit makes room for a replica that did not fit
    */
-  bytesMax(): number {
+  bytesMax(hasGrants: boolean): number {
     this.#arena.setAside(this.tags.bytes);
     const rest = this.#arenaBytesMax - this.tags.bytes;
     const most = rest * itemsPart;
     const { heldBytes } = this.#arena;
-    if (this.#wasFull) this.#bytesMax = Math.min(this.#bytesMax, this.bytes * partOnceFull);
-    else if (heldBytes > rest * nearlyFull) {
+    // The items of a dropped store are neither in `bytes` nor free yet.
+    const isSettled = !hasGrants || this.#remains.length === 0;
+    if (this.#fullAt !== undefined) {
+      const fitted = hasGrants ? this.#fullAt : this.bytes;
+      this.#bytesMax = Math.min(this.#bytesMax, fitted * partOnceFull);
+    } else if (isSettled && heldBytes > rest * nearlyFull) {
       // Scattered free space is compacted gradually, or at once for a write that needs it.
       const scattered = heldBytes - this.#arena.usedBytes;
       this.#bytesMax = Math.min(this.#bytesMax, this.bytes + scattered * usableScattered);
@@ -148,7 +153,7 @@ export class NodeMemory {
       this.#bytesMax += most * recoveredPart;
     }
     this.#bytesMax = Math.min(this.#bytesMax, most);
-    this.#wasFull = false;
+    this.#fullAt = undefined;
     return this.#bytesMax;
   }
 
@@ -280,7 +285,7 @@ export class NodeMemory {
   }
 
   #noteFull(): false {
-    this.#wasFull = true;
+    this.#fullAt = Math.max(this.#fullAt ?? 0, this.bytes);
     return false;
   }
 

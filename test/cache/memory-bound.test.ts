@@ -136,6 +136,17 @@ describe("an engine with a bound", () => {
   });
 });
 
+it("keeps its capacity when the replica that exhausted the memory is dropped", () => {
+  const memory = { bytesMax: mib, pageBytes: 4096 };
+  const lone = new LoneShard({ config: { shareBytes: 4 * mib }, memory });
+  for (let i = 0; i < 1200; i++) {
+    const evaluation = lone.evaluate(setRequest(`key-${i}`, "v".repeat(900)));
+    if (evaluation.kind === "apply") apply(lone, evaluation.records);
+  }
+  lone.engine.drop(lone.store.shard);
+  for (const ms of [0, 250]) expect(lone.engine.capacity(ms, mib)).toBeGreaterThan(0.7 * mib);
+});
+
 it("makes room, down to a quarter, for a copy that does not fit beside what is here", () => {
   const memory = { bytesMax: 8 * mib, pageBytes: 65_536 };
   const lone = new LoneShard({ config: { shareBytes: 2 * mib }, memory });
