@@ -99,6 +99,21 @@ export const memoryMutants: readonly Mutant[] = [
     seedsMax: 3,
   },
   {
+    name: "rejected-replica-limits-writes",
+    rule: "§C2 a replica that cannot fit limits no write",
+    at: "rejected-replica-limits-nothing",
+    change: valued("links"),
+    scenarios: ["replica-can-never-fit"],
+    seedsMax: 3,
+  },
+  {
+    name: "follower-displaces-backups",
+    rule: "§C2 nothing is evicted for a read replica",
+    at: "followers-displace-nothing",
+    change: valued("[]"),
+    test: "test/cache/room-plan.test.ts",
+  },
+  {
     name: "lasting-item-is-evicted",
     rule: "§C2 volatile policies evict only items with a TTL",
     at: "lasting-is-not-evicted",

@@ -132,6 +132,16 @@ export class Backup {
     return this.#copy.complete ? "following" : "walking";
   }
 
+  /**
+   * Discards the items to free memory, and asks for them again after a backoff. A complete replica
+   * keeps them until its primary has stopped counting on it. False = that has begun already.
+   */
+  shed(now: Instant): boolean {
+    if (this.#needsFull === "no-room") return false;
+    this.#giveUp("no-room", now);
+    return true;
+  }
+
   /** Takes a newer record of the same epoch. */
   configure(shard: Shard): void {
     this.#shard = shard;
@@ -395,6 +405,7 @@ export class Backup {
   /** Empties the copy and begins the walk at the tables' sequence. */
   #beginWalk(tables: Tables, now: Instant): void {
     const copy = this.#copy;
+    const isShed = this.#needsFull === "no-room" && copy.complete;
     this.#rewind.reportAbandoned({ lineage: tables.lineage, last: tables.at });
     this.#namedTo = copy.beginAnew() ? [0] : [walkEnd];
     this.#itemsWalked = 0;
@@ -411,6 +422,10 @@ export class Backup {
     }
     copy.startAt(tables.lineage, tables.at, 0);
     this.#outbox.note({ kind: "snapshot-begun", at: tables.at });
+    if (isShed) {
+      this.#giveUp("no-room", now);
+      return;
+    }
     this.#nameKept();
     this.#served();
   }
@@ -475,7 +490,7 @@ export class Backup {
     this.#rewind.abandon();
     this.#outbox.note({ kind: "needs-full", reason, detail });
     // The primary must learn at once of a copy that it may wait for.
-    if (reason !== "cannot-apply" || this.#copy.complete) {
+    if ((reason !== "cannot-apply" && reason !== "no-room") || this.#copy.complete) {
       this.#resume(now);
       return;
     }

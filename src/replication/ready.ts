@@ -44,7 +44,9 @@ export type FullReason =
   /** It was restored without some of its evictable items. */
   | "partial-checkpoint"
   /** A record could not be applied: an alarm. */
-  | "cannot-apply";
+  | "cannot-apply"
+  /** Its node needs the memory for other replicas. */
+  | "no-room";
 
 /** An event for metrics, logs and operators; nothing depends on it. */
 export type ReplicaEvent =

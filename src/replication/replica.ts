@@ -342,6 +342,11 @@ export class Replica {
     return this.#backup?.lacksRoom === true;
   }
 
+  /** See {@link Backup.shed}. */
+  shed(now: Instant): boolean {
+    return this.#backup?.shed(now) === true;
+  }
+
   /** The copy's position, as a candidate for promotion. */
   position(): ReplicaPosition {
     return {

@@ -40,6 +40,20 @@ it("reports a replica that can never fit, and a pool that is nearly full of unev
   expect(plan([replica(0, 900_000)])).toMatchObject({ allowance: 1, pinnedFill: 0, isFull: true });
 });
 
+it("lets writes evict instead of waiting for the evictions that a backup has yet to apply", () => {
+  const { shares, evictsFrom } = plan([replica(0, 750_000, { bytesHere: 900_000 })]);
+  expect([shares[0]?.room, evictsFrom]).toEqual([0, 0]);
+});
+
+it("evicts nothing for a read replica, and sheds it only where it takes the others' memory", () => {
+  const follower = (bytes: number) => replica(1, bytes, { primary: undefined, isFollower: true });
+  const fitting = plan([replica(0, 500_000), follower(480_000)]);
+  expect(fitting).toMatchObject({ shed: [], isFull: false });
+  expect(fitting.shares[0]?.room).toBeGreaterThan(0);
+  expect(plan([replica(0, 500_000), follower(520_000)]).shed).toEqual([1]);
+  expect(plan([follower(1_020_000)]).shed).toEqual([]);
+});
+
 it("never lets the grants that may be in force exceed the memory", () => {
   const bytes = fc.integer({ min: 0, max: 200_000 });
   const primaries = fc.array(fc.record({ used: bytes, held: bytes, wanted: bytes }), {

@@ -1,10 +1,12 @@
 // Scripts of caches that are full: which items stay, and that no node is overfilled (PROTOCOL §C2).
 
+import { shardId } from "../../../src/model/ids.js";
 import { settingsForLease } from "../../../src/model/settings.js";
 import { copiesOf } from "../../../src/model/shard-map.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
 import { castOf } from "./parts.js";
+import { threeRegions } from "./regions.js";
 import type { Stage } from "./stage.js";
 
 const mib = 1024 ** 2;
@@ -244,8 +246,33 @@ const hopeless: Directed = {
     stage.until("the move", () => shardsOn(stage, small).includes(shard));
     stage.runFor(3000);
     isWithinMemory(stage);
+    // Its shard grows beyond that node, which neither limits these writes nor stores them.
+    for (let round = 0; round < 10; round++) {
+      write(stage, { namespace: "jobs", count: 8, shards: [shard] });
+      stage.runFor(300);
+    }
+    pages.push(...write(stage, { namespace: "pages", count: 8, shards: shardsOn(stage, small) }));
     demandKept(stage, "pages", pages);
     stage.cancelMove(shard);
+  },
+};
+
+const shedFollower: Directed = {
+  name: "read-replica-is-shed",
+  rule: "§C2 a read replica that is discarded frees its memory, and returns later",
+  knobs: threeRegions(),
+  script(stage) {
+    create(stage, "pages", pool);
+    write(stage, { namespace: "pages", count: 8, shards: [0] });
+    const { running } = stage.node(3);
+    const driver = running?.driver.shard(shardId(0));
+    const bytes = (): number => driver?.store.usage().bytes ?? 0;
+    const hasAll = (): boolean => bytes() >= 8 * valueBytes;
+    stage.until("the items at the read replica", hasAll);
+    running?.process.run("signal", () => driver?.replica.shed(running.clock.now()));
+    write(stage, { namespace: "pages", count: 1, shards: [0] });
+    stage.eventually("free memory", () => bytes() === 0);
+    stage.eventually("the return of the read replica", hasAll);
   },
 };
 
@@ -278,5 +305,6 @@ export const fullCacheScenarios: readonly Directed[] = [
   smallAmongLarge,
   replacement,
   hopeless,
+  shedFollower,
   onlyWithTtl,
 ];

@@ -27,6 +27,8 @@ const unevenFrom = 1.25;
 const defers = { from: 2, belowPart: 1 / 12 };
 /** The part of the memory that moves between primaries in one round. */
 const movedPart = 1 / 64;
+/** The part of the memory that new writes may take in replicas that cannot fit. */
+const rejectedPart = 1 / 64;
 /** A debt is assigned in so many pieces. */
 const pieces = 16;
 
@@ -38,6 +40,8 @@ export type PlannedReplica = {
   readonly usage: ShardUsage;
   readonly bytesHere: number;
   readonly isComplete: boolean;
+  /** A read replica in another region. It only uses memory that the others leave free. */
+  readonly isFollower?: boolean;
   readonly slots: number;
   /** Its share of the namespaces with a fixed size. */
   readonly reserved: number;
@@ -75,15 +79,25 @@ export type RoomPlan = {
   readonly evictsFixed: boolean;
   /** Replicas whose filling must wait for room. */
   readonly paused: readonly ShardId[];
+  /** Those of them that cannot fit, and therefore limit no write. */
+  readonly rejected: readonly ShardId[];
+  /** Replicas that must discard their items. */
+  readonly shed: readonly ShardId[];
   /** The fraction of the reservations and missing replicas that fits; 1 = all. */
   readonly allowance: number;
   /** How full the node is for the pool's unevictable items, from 0 to 1. */
   readonly pinnedFill: number;
 };
 
-export function planRoom(basis: RoomBasis): RoomPlan {
+export function planRoom(whole: RoomBasis): RoomPlan {
+  // ⚑ followers-displace-nothing
+  const followers = whole.replicas.filter(({ isFollower }) => isFollower);
+  const basis = without(followers, whole);
   const { capacity, claimants } = basis;
-  const { counted, paused, pinnedNeeded } = admit(basis);
+  const { counted, paused, rejected, pinnedNeeded, taken } = admit(basis);
+  // Where there are only read replicas, each is kept until an item cannot be allocated.
+  const shed = counted.length === 0 ? [] : exceeding(capacity - taken, followers);
+  shed.push(...exceeding(capacity * rejectedPart, rejected));
   const used = sum(counted, ({ usage }) => usage.bytes);
   const pool = sum(counted, ({ usage }) => usage.pool.bytes);
   const fixed = sum(counted, ({ usage }) => usage.fixed.bytes);
@@ -99,7 +113,8 @@ export function planRoom(basis: RoomBasis): RoomPlan {
   const needs = claimants.map(({ wanted }) => (wanted <= largestWrite ? wanted : 0));
   const stuck = sum(claimants, ({ held, isSilent }) => (isSilent ? held : 0));
   const isFull = free - stuck - sum(needs, (bytes) => bytes) < capacity * fullPart;
-  const spare = Math.max(0, free - capacity * fullPart) / Math.max(1, 2 * claimants.length);
+  const grantable = free - unexplainedBytes(basis, counted);
+  const spare = Math.max(0, grantable - capacity * fullPart) / Math.max(1, 2 * claimants.length);
   const evictsFrom = isFull ? 0 : free < capacity * nearlyFullPart ? Math.ceil(spare) : capacity;
   const top = Math.max(0, ...givers.map(levelOf));
   const wishes = claimants.map(({ isEvicting }, at) => {
@@ -111,7 +126,7 @@ export function planRoom(basis: RoomBasis): RoomPlan {
   // Fixed namespaces keep their reservations while the pool can pay.
   const debtMax = evictsFixed || fixed === 0 ? used : Math.max(0, pool - floor / 2);
   const debts = assign(Math.min(debtMax, sum(wishes, (bytes) => bytes) - free), givers);
-  const rooms = divide(free - unexplainedBytes(basis, counted), wishes, basis);
+  const rooms = divide(grantable, wishes, basis);
   const reserved = sum(counted, (replica) => replica.reserved);
   const poolPinned = sum(counted, ({ usage }) => usage.poolPinned);
   const pinnedMax = Math.max(capacity * poolPart - reserved, capacity * poolFloor.part);
@@ -130,9 +145,29 @@ export function planRoom(basis: RoomBasis): RoomPlan {
     isFull,
     evictsFixed,
     paused,
+    rejected: rejected.map(({ shard }) => shard),
+    shed,
     allowance: needed > capacity ? capacity / needed : 1,
     pinnedFill: poolPinned === 0 ? 0 : Math.min(1, poolPinned / pinnedMax),
   };
+}
+
+function without(some: readonly PlannedReplica[], basis: RoomBasis): RoomBasis {
+  if (some.length === 0) return basis;
+  const absent = new Set(some);
+  const replicas = basis.replicas.filter((replica) => !absent.has(replica));
+  return { ...basis, replicas, bytesHere: basis.bytesHere - sum(some, (one) => one.bytesHere) };
+}
+
+/** The replicas that do not fit into so many bytes. Complete ones are kept first. */
+function exceeding(bytes: number, replicas: readonly PlannedReplica[]): ShardId[] {
+  const shards: ShardId[] = [];
+  let left = Math.max(0, bytes);
+  for (const one of replicas.toSorted((a, b) => Number(b.isComplete) - Number(a.isComplete))) {
+    if (one.bytesHere <= left) left -= one.bytesHere;
+    else shards.push(one.shard);
+  }
+  return shards;
 }
 
 /**
@@ -142,6 +177,7 @@ export function planRoom(basis: RoomBasis): RoomPlan {
 function admit({ capacity, replicas, bytesHere }: RoomBasis) {
   const counted = replicas.filter(({ isComplete }) => isComplete);
   const paused: ShardId[] = [];
+  const rejected: PlannedReplica[] = [];
   let pinned = sum(counted, ({ usage }) => pinnedOf(usage));
   let pinnedNeeded = pinned;
   let taken = bytesHere;
@@ -156,11 +192,10 @@ function admit({ capacity, replicas, bytesHere }: RoomBasis) {
     const fitsNow = canFit && taken + missing <= capacity;
     if (fitsNow) taken += missing;
     else paused.push(replica.shard);
-    if (!canFit) continue;
-    pinned += more;
-    counted.push(replica);
+    if (canFit) pinned += more;
+    (canFit ? counted : rejected).push(replica);
   }
-  return { counted, paused, pinnedNeeded };
+  return { counted, paused, rejected, pinnedNeeded, taken };
 }
 
 /**

@@ -121,7 +121,12 @@ export class MemoryDriver {
     this.accounts.settle(now);
     this.#receiveLocal(now);
     if (!this.#grants.isStale) return;
-    this.#show(this.#grants.settle(this.#contents(), now));
+    const plan = this.#grants.settle(this.#contents(), now);
+    this.#show(plan);
+    for (const shard of plan.shed) {
+      const driver = this.#drivers.get(shard);
+      if (driver?.replica.shed(now)) this.#options.drainSoon(driver);
+    }
     this.#receiveLocal(now);
   }
 
@@ -177,14 +182,15 @@ export class MemoryDriver {
     const { self, engine } = this.#options;
     const replicas = [...this.#drivers.values()].flatMap(({ shard, record, store, replica }) => {
       if (record === undefined || !hasMember(holdersOf(record), self)) return [];
-      // A read replica in another region limits nobody: it is given up if it does not fit.
-      const primary = hasMember(copiesOf(record), self) ? record.primary?.node : undefined;
+      const isFollower = !hasMember(copiesOf(record), self);
+      const primary = isFollower ? undefined : record.primary?.node;
       const { slots } = record;
       return {
         shard,
         primary,
         usage: store.usage(),
-        isComplete: primary === undefined || replica.position().complete,
+        isFollower,
+        isComplete: record.primary === undefined || replica.position().complete,
         slots: slots.hi - slots.lo + 1,
         reserved: this.#reservedBy(slots),
       };

@@ -44,6 +44,8 @@ export class RoomAccounts {
   readonly #self: Member;
   readonly #send: (to: NodeId, report: Report) => void;
   #links = new Map<NodeId, Link>();
+  /** The nodes of each replica here; none unless it is a primary. */
+  #linksOf = new Map<LocalReplica["store"], readonly Link[]>();
   #reports = 0;
 
   constructor(self: Member, send: (to: NodeId, report: Report) => void) {
@@ -78,18 +80,20 @@ export class RoomAccounts {
     const links = new Map<NodeId, Link>();
     const before = new Map([...this.#links.values()].map((link) => [link, shardsOf(link)]));
     for (const link of this.#links.values()) link.stores = [];
+    this.#linksOf = new Map();
     for (const { record, store } of replicas) {
       const leads = record !== undefined && sameMember(record.primary, this.#self);
       // This node comes last, since evictions for the others free room here too.
-      const accounts = (leads ? copiesOf(record).toReversed() : []).map((member) => {
+      const own = (leads ? copiesOf(record).toReversed() : []).map((member) => {
         const known = links.get(member.node) ?? this.#links.get(member.node);
         const isSame = known !== undefined && sameMember(known.member, member);
         const link = isSame ? known : new Link(member, this.#reports + 1);
         links.set(member.node, link);
         link.stores.push(store);
-        return link.account;
+        return link;
       });
-      store.chargeTo(accounts);
+      this.#linksOf.set(store, own);
+      this.#charge(store);
     }
     this.#links = links;
     for (const link of links.values()) {
@@ -116,7 +120,9 @@ export class RoomAccounts {
     if (grant.number <= (link.grant?.number ?? 0)) return false;
     const { account } = link;
     const before = account.terms;
+    const hasOtherShards = grant.rejected.join() !== (link.grant?.rejected.join() ?? "");
     link.grant = grant;
+    if (hasOtherShards) for (const store of link.stores) this.#charge(store);
     account.terms = grant.terms;
     account.isSilent = false;
     account.isStuck = false;
@@ -129,7 +135,7 @@ export class RoomAccounts {
       isFull !== before.isFull ||
       evictsFixed !== before.evictsFixed ||
       defersToPeer !== before.defersToPeer;
-    return limit > before.limit || isOther;
+    return limit > before.limit || isOther || hasOtherShards;
   }
 
   tick(now: Instant): void {
@@ -154,6 +160,13 @@ export class RoomAccounts {
       if (hasNews || link.due !== undefined)
         this.#report(link, hasNews || link.due === "report", now);
     }
+  }
+
+  #charge(store: LocalReplica["store"]): void {
+    const links = this.#linksOf.get(store) ?? [];
+    // ⚑ rejected-replica-limits-nothing
+    const limiting = links.filter(({ grant }) => !grant?.rejected.includes(store.shard));
+    store.chargeTo(limiting.map(({ account }) => account));
   }
 
   #report(link: Link, wantsAnswer: boolean, now: Instant): void {

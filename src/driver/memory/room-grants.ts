@@ -4,7 +4,7 @@
 import { type Instant, longAgo } from "../../base/time.js";
 import { type PlannedReplica, planRoom, type RoomPlan } from "../../cache/budget/room-plan.js";
 import type { NodeId, ShardId } from "../../model/ids.js";
-import type { RoomTerms, ShardUsage } from "../../model/memory/room.js";
+import type { ShardUsage } from "../../model/memory/room.js";
 import type { Member } from "../../model/shard-map.js";
 import { type Grant, type Report, repeatMs, silentMs } from "./messages.js";
 
@@ -21,6 +21,8 @@ export type NodeContents = {
   readonly bytesHere: number;
   readonly replicas: readonly Omit<PlannedReplica, "bytesHere">[];
 };
+
+type Granted = Pick<Grant, "terms" | "paused" | "rejected">;
 
 type Claim = {
   report: Report;
@@ -110,13 +112,14 @@ export class RoomGrants {
         defersToPeer,
       };
       const paused = plan.paused.filter((shard) => claim.usage.has(shard));
-      if (isDue(claim, terms, paused, isAwaited, now))
-        this.#grant(node, claim, { terms, paused }, now);
+      const rejected = plan.rejected.filter((shard) => claim.usage.has(shard));
+      const granted = { terms, paused, rejected };
+      if (isDue(claim, granted, isAwaited, now)) this.#grant(node, claim, granted, now);
     }
     return plan;
   }
 
-  #grant(node: NodeId, claim: Claim, granted: Pick<Grant, "terms" | "paused">, now: Instant): void {
+  #grant(node: NodeId, claim: Claim, granted: Granted, now: Instant): void {
     const { report } = claim;
     const { limit } = granted.terms;
     const number = ++this.#grants;
@@ -145,14 +148,13 @@ export class RoomGrants {
 
 function isDue(
   claim: Claim,
-  terms: RoomTerms,
-  paused: readonly ShardId[],
+  { terms, paused, rejected }: Granted,
   isAwaited: boolean,
   now: Instant,
 ): boolean {
   const { sent, report } = claim;
   if (claim.isAnswerOwed || sent === undefined) return true;
-  if (paused.join() !== sent.paused.join()) return true;
+  if (paused.join() !== sent.paused.join() || rejected.join() !== sent.rejected.join()) return true;
   // One push at a time, so that confirmations can catch up.
   if (claim.askedAt !== undefined) return now - claim.sentAt >= repeatMs;
   const told = sent.terms;

@@ -113,7 +113,8 @@ export class ReplicaReports {
       }
       case "needs-full": {
         const message = "replicas need a full resynchronization";
-        const level = event.reason === "cannot-apply" ? "warn" : "info";
+        const level =
+          event.reason === "cannot-apply" || event.reason === "no-room" ? "warn" : "info";
         this.events.note(shard, { level, message, fields: { reason: event.reason } }, now);
         return;
       }
