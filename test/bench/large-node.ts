@@ -77,7 +77,9 @@ async function bench({ basePort, quick }: BenchWish): Promise<BenchResult> {
   const first = launcher.program("n1");
   await delay(5000);
   await using client = await connect({ endpoints: launcher.addresses, timeoutMs: 60_000 });
-  const whole = () => untilHealthy(client, launcher.programs);
+  const healthy = () => untilHealthy(client, launcher.programs);
+  // So many items can take longer than the time limit of one wait.
+  const whole = () => healthy().catch(healthy).catch(healthy);
   const held = async () =>
     (await client.admin.namespaceStats({ name: "default" })).stats[0]?.items ?? 0;
   await whole();
