@@ -253,6 +253,9 @@ const hopeless: Directed = {
     }
     pages.push(...write(stage, { namespace: "pages", count: 8, shards: shardsOn(stage, small) }));
     demandKept(stage, "pages", pages);
+    const others = shardsOn(stage, small).filter((one) => one !== shard);
+    tryToWrite(stage, { namespace: "jobs", count: perMib + 8, shards: others });
+    write(stage, { namespace: "jobs", count: 8, shards: [shard] });
     stage.cancelMove(shard);
   },
 };
