@@ -13,6 +13,8 @@ export class ServingWatch {
   readonly #nodes: ReadonlyMap<NodeId, SimNode>;
   readonly #served = new WeakMap<RunningNode, ServedEpochs>();
   #lapses = 0;
+  /** Called when a process begins to serve a shard. */
+  onBegin: (shard: ShardId, epoch: number) => void = () => undefined;
 
   constructor(nodes: ReadonlyMap<NodeId, SimNode>) {
     this.#nodes = nodes;
@@ -44,6 +46,7 @@ export class ServingWatch {
       if (before === epoch) continue;
       epochs.set(copy.shard, epoch);
       this.#checkAlone(running, copy);
+      this.onBegin(copy.shard, epoch);
     }
   }
 

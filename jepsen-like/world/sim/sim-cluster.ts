@@ -140,6 +140,8 @@ export class SimCluster {
     readonly slots: SlotRange | undefined;
     readonly kept: readonly string[];
   }[] = [];
+  /** The epochs of restored shards that nobody has served yet. */
+  readonly #restores = new Map<ShardId, number>();
   /** Each shard's record whenever it got other slots, the oldest first. */
   readonly #extents: Shard[] = [];
   /** What each process had applied before its present step. */
@@ -181,6 +183,7 @@ export class SimCluster {
     this.origin = new LimitedOrigin(scheduler, this.nodes.values());
     this.control = new ControlWatch((state, before) => this.#stateMoved(state, before));
     this.serving = new ServingWatch(this.nodes);
+    this.serving.onBegin = (shard, epoch) => this.#beginsToServe(shard, epoch);
     this.configs = new ConfigWatch(this.control);
     this.#replies = new ReplyWatch({
       ledger: this.ledger,
@@ -552,10 +555,19 @@ export class SimCluster {
       const shards = row.shards.length === 0 ? "" : ` shards ${row.shards.join(",")}`;
       this.trace.event(this.now, `control ${row.index} ${row.kind} ${who}${shards}`);
       if (row.kind === "promotion") this.#promotions.add(row.index);
+      if (row.kind === "restore") for (const id of row.shards) this.#restores.set(id, row.index);
       // Clients that accept no stale values find nothing there, either.
       if (!["cold-start", "promotion", "restore"].includes(row.kind)) continue;
       for (const shard of row.shards) this.#startedEmpty(shard, row.index);
     }
+  }
+
+  /** A restore also discards what the interim primary accepted until its lease ended (§21). */
+  #beginsToServe(shard: ShardId, epoch: number): void {
+    const restored = this.#restores.get(shard);
+    if (restored === undefined || epoch < restored) return;
+    this.#restores.delete(shard);
+    this.#startedEmpty(shard, restored);
   }
 
   /** From now on clients may miss what the shard had. */
