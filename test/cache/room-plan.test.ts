@@ -54,6 +54,12 @@ it("evicts nothing for a read replica, and sheds it only where it takes the othe
   expect(plan([follower(1_020_000)]).shed).toEqual([]);
 });
 
+it("does not take a mostly empty node for full when all its primaries fall silent", () => {
+  const replicas = [0, 1, 2, 3].map((at) => replica(at, 80_000));
+  const silent = plan(replicas).shares.map(({ room }) => ({ held: room, isSilent: true }));
+  expect(plan(replicas, silent).isFull).toBe(false);
+});
+
 it("never lets the grants that may be in force exceed the memory", () => {
   const bytes = fc.integer({ min: 0, max: 200_000 });
   const primaries = fc.array(fc.record({ used: bytes, held: bytes, wanted: bytes }), {

@@ -15,10 +15,10 @@ const fullPart = 0.05;
 /** From here on, it is full for writes that are large beside a primary's part of the rest. */
 const nearlyFullPart = 0.2;
 /**
- * The most that a primary is granted in advance. An unreachable primary cannot return its grant,
- * which must not make an empty node look full.
+ * The most that one primary, and all together, are granted in advance. Unreachable ones cannot
+ * return their grants, which must not make an empty node look full.
  */
-const advancePart = 1 / 3;
+const advancePart = { one: 1 / 3, all: 1 / 2 };
 /** What the pool keeps however much fixed namespaces use: this part of the memory, at most. */
 const poolFloor = { part: 1 / 32, bytes: 1024 * 1024 };
 /** A primary that evicts gets room from one whose score per slot is this many times its own. */
@@ -261,7 +261,8 @@ function divide(
     left -= bytes;
     return bytes;
   });
-  const advance = Math.min(left / claimants.length, capacity * advancePart);
+  const each = Math.min(left, capacity * advancePart.all) / claimants.length;
+  const advance = Math.min(each, capacity * advancePart.one);
   // ⚑ room-is-granted-once
   let unclaimed = Math.max(0, free - sum(claimants, ({ held }) => held));
   return claimants.map(({ held }, at) => {
