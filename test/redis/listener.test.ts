@@ -151,6 +151,14 @@ describe("transactions", () => {
     expect(await redis.multi().set("{t}a", "10").exec()).toEqual([[null, "OK"]]);
   });
 
+  it("are not aborted by an SMOVE that leaves the watched set unchanged", async () => {
+    await redis.sadd("{t}from", "a");
+    await redis.sadd("{t}to", "a");
+    await redis.watch("{t}to");
+    expect(await door.client().smove("{t}from", "{t}to", "a")).toBe(1);
+    expect(await redis.multi().scard("{t}to").exec()).toEqual([[null, 1]]);
+  });
+
   it("are discarded when a command is unknown, and span slots as one step each", async () => {
     expect(await failure(redis.multi().call("nonsense").exec())).toContain("EXECABORT");
     expect(await redis.multi().set("x", "1").set("y", "2").del("x", "y").exec()).toEqual([

@@ -51,6 +51,7 @@ function move(items: Items, [, from = none, to = none, member = none]: Args): Re
   if (bytesEqual(from, to)) return source.has(name) ? 1 : 0;
   if (!source.delete(name)) return 0;
   items.putMembers(from, source);
+  if (target.has(name)) return 1;
   target.add(name);
   items.putMembers(to, target);
   return 1;
