@@ -60,9 +60,9 @@ const busyMax = 0.6;
  * fitted to `bench:size` on a slow machine, which measures a write together with its copy.
  */
 const costsUs = {
-  read: { request: 20, message: 120, kib: 11 },
-  write: { request: 42, message: 190, kib: 35 },
-  copy: { request: 21, message: 130, kib: 25 },
+  read: { request: 17, message: 100, kib: 5.5 },
+  write: { request: 14, message: 215, kib: 9 },
+  copy: { request: 7, message: 145, kib: 6.5 },
 };
 
 export function sizeOf(demand: Demand): ClusterSize {

@@ -16,6 +16,8 @@ const cases = [
   { items: 320_000, valueBytes: 100 },
   { items: 40_000, valueBytes: 1000 },
   { items: 4500, valueBytes: 10_000 },
+  // The costs must not be fitted to this one, which checks them.
+  { items: 15_000, valueBytes: 3000, copies: 3 },
 ];
 
 type Row = { valueBytes: number; what: string; predicted: number; measured: number };
@@ -45,6 +47,8 @@ async function measured(
   await using cluster = await BenchCluster.start({ nodes, basePort, memory, leaseMs: 10_000 });
   const { admin } = cluster.client;
   const pids = Array.from({ length: nodes }, (_, at) => cluster.program(`n${at + 1}`).pid ?? 0);
+  await admin.setCluster({ copies: `${demand.copies}` }, patient);
+  await cluster.untilWhole();
   await admin.setNamespace("default", { max_bytes: `${maxBytes}` }, patient);
   const items = cluster.client.namespace("default");
   const plan: LoadPlan = { items, keys, valueBytes, seconds, concurrency: 256, reads: 1 };
