@@ -26,6 +26,8 @@ export class Evictor {
   readonly waits = new RoomWaits();
   readonly #engine: CacheEngine;
   readonly #memory: MemoryDriver;
+  /** Queues the records that were logged so far for the backups. */
+  readonly #replicate: () => void;
   readonly #drivers: ReadonlyMap<ShardId, ShardDriver>;
   /** Whether writes that wait for room may try again: items have left, or some time has passed. */
   #isRoomMade = false;
@@ -37,7 +39,9 @@ export class Evictor {
     engine: CacheEngine,
     drivers: ReadonlyMap<ShardId, ShardDriver>,
     memory: MemoryDriver,
+    replicate: () => void,
   ) {
+    this.#replicate = replicate;
     this.#memory = memory;
     this.#engine = engine;
     this.#drivers = drivers;
@@ -99,6 +103,8 @@ export class Evictor {
     this.#isRoomMade = false;
     this.#memory.accounts.forgetWishes();
     const waiting = this.waits.length;
+    // A backup needs the evictions of other shards before the write that takes their memory.
+    if (waiting > 0) this.#replicate();
     this.waits.retry(now);
     this.#futileRetries = this.waits.length < waiting ? 0 : this.#futileRetries + 1;
   }

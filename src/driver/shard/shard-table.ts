@@ -141,7 +141,8 @@ export class ShardTable {
       drainSoon,
       onDropped: (shard, items) => this.#reports.noteDroppedItems(shard, items),
     });
-    this.room = new Evictor(options.engine, this.#drivers, this.memory);
+    const replicate = (): void => this.#dirty.run(this.#drain);
+    this.room = new Evictor(options.engine, this.#drivers, this.memory, replicate);
     this.longSteps = new LongSteps(options);
     this.#reports = new ReplicaReports(options);
     const isFull = () => this.memory.isFull();
