@@ -1,9 +1,10 @@
 // Reads how far a region's database replicas have replayed, so that a link can delay invalidations
 // until then. A position is a PostgreSQL LSN, or a time if only a fixed delay is configured.
 
-import { type LogPosition, logPosition } from "../changes/log-position.js";
+import { type LogPosition, logPosition, positionText } from "../changes/log-position.js";
 import { Database, databaseTrouble } from "../origin/database.js";
 import { loadPg } from "../origin/packages.js";
+import { flushWalQuery, walEndQuery } from "../sdk/query-board.js";
 import type { TargetSettings } from "./link-options.js";
 
 export type DatabasePositions = {
@@ -14,35 +15,71 @@ export type DatabasePositions = {
   close(): Promise<unknown>;
 };
 
-/** An asynchronous commit is visible before it is written: only the insert position covers it. */
-const positionQuery = `SELECT CASE WHEN current_setting('synchronous_commit') = 'off'
-  THEN pg_current_wal_insert_lsn() ELSE pg_current_wal_lsn() END::text AS at`;
-
 /** A promoted replica has every change that still exists. */
 const beyondAll: LogPosition = 1n << 64n;
 const queryMs = 5000;
+const flushesApartMs = 200;
 
 export async function positionsFor(
-  { replicas: urls, delayMs }: TargetSettings,
+  { replicas: urls, delayMs }: Pick<TargetSettings, "replicas" | "delayMs">,
   database: string | undefined,
 ): Promise<DatabasePositions> {
   if (urls.length === 0 || database === undefined) return delayed(delayMs);
   const pg = await loadPg();
-  const primary = new Database(pg, database, 1);
+  const primary = new Database(pg, database, 2);
+  const wal = new PrimaryWal(primary);
   const replicas = urls.map((url) => new Database(pg, url, 1));
   return {
     replicas: replicas.length,
-    position: () =>
-      explained("the primary database", async (signal) => {
-        const [row] = await primary.rows<{ at: string }>(positionQuery, [], signal);
-        return logPosition(row?.at ?? "");
-      }),
+    position: () => explained("the primary database", (signal) => wal.end(signal)),
     replayed: (at) =>
       explained(`database replica ${at + 1}`, async (signal) => {
-        return (await replicas[at]?.replayed(signal)) ?? beyondAll;
+        const replayed = (await replicas[at]?.replayed(signal)) ?? beyondAll;
+        wal.flushBeyond(replayed);
+        return replayed;
       }),
     close: () => Promise.all([primary, ...replicas].map((one) => one[Symbol.asyncDispose]())),
   };
+}
+
+/**
+ * Any transaction may commit asynchronously, and only the insert position covers those. A replica
+ * reaches that position only once it is flushed, which an idle primary may not do for a long time.
+ */
+class PrimaryWal {
+  readonly #database: Database;
+  #end: LogPosition = 0n;
+  #flushed: LogPosition = 0n;
+  #flushNotBefore = 0;
+
+  constructor(database: Database) {
+    this.#database = database;
+  }
+
+  async end(signal: AbortSignal): Promise<LogPosition> {
+    const [row] = await this.#database.rows<{ at: string }>(walEndQuery, [], signal);
+    this.#end = logPosition(row?.at ?? "");
+    return this.#end;
+  }
+
+  /** Flushes in the background if a replica is behind. A failure only delays confirmations. */
+  flushBeyond(replayed: LogPosition): void {
+    const end = this.#end;
+    if (replayed >= end || end === this.#flushed || performance.now() < this.#flushNotBefore)
+      return;
+    this.#flushNotBefore = Number.POSITIVE_INFINITY;
+    this.#database
+      .rows(flushWalQuery("worker"), [positionText(end)], AbortSignal.timeout(queryMs))
+      .then(
+        () => {
+          this.#flushed = end;
+          this.#flushNotBefore = performance.now() + flushesApartMs;
+        },
+        () => {
+          this.#flushNotBefore = performance.now() + queryMs;
+        },
+      );
+  }
 }
 
 function delayed(delayMs: number): DatabasePositions {

@@ -7,6 +7,8 @@ import { Kysely, PostgresDialect } from "kysely";
 import pg from "pg";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { holdfastCache } from "../../src/adapters/kysely.js";
+import { logPosition } from "../../src/changes/log-position.js";
+import { positionsFor } from "../../src/link/database-positions.js";
 import { type OriginOptions, OriginWorker } from "../../src/origin/index.js";
 import { checkOrigin } from "../../src/origin/origin-check.js";
 import { type CacheClient, connect, text } from "../../src/sdk/index.js";
@@ -97,6 +99,23 @@ describe.skipIf(programs === undefined)("a cluster and a worker per region", () 
     expect(await read(us, standby, 1)).toBe("old");
     await standby.sql("SELECT pg_wal_replay_resume()");
     await eventually(async () => expect(await read(us, standby, 1)).toBe("new"));
+  });
+
+  it("gives a link a position that covers unwritten WAL, and that the standby reaches", async () => {
+    const positions = await positionsFor({ replicas: [standby.url], delayMs: 0 }, primary.url);
+    try {
+      await positions.position();
+      // Like an asynchronous commit, this record stays in the WAL buffers.
+      const emit = "SELECT pg_logical_emit_message(false, 'test', '')::text AS at";
+      const [record] = await primary.sql<{ at: string }>(emit);
+      const position = await positions.position();
+      expect(position).toBeGreaterThanOrEqual(logPosition(record?.at ?? ""));
+      await eventually(async () => {
+        expect(await positions.replayed(0)).toBeGreaterThanOrEqual(position);
+      });
+    } finally {
+      await positions.close();
+    }
   });
 
   it("tells what a standby lacks", async () => {
