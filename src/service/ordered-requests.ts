@@ -56,10 +56,16 @@ export class OrderedRequests implements ClientCache {
       return;
     }
     const now = this.#node.clock.now();
-    queue.waiting.push({ request, options, respond, timeoutMs: options.deadline - now });
+    const queued = { request, options, respond, timeoutMs: options.deadline - now };
+    queue.waiting.push(queued);
     // ⚑ queue-runs-one-at-a-time
     if (queue.isRunning) return;
     queue.isRunning = true;
+    if (this.#crossesRegions(queued)) {
+      // Requests that arrived together share the first round trip too.
+      this.#timers.soon(() => this.#start(queue, this.#node.clock.now()));
+      return;
+    }
     try {
       this.#runFirst(queue, options, now);
     } catch (error) {
@@ -111,6 +117,13 @@ export class OrderedRequests implements ClientCache {
       queue.onResume = () => this.#timers.soon(() => this.#advance(queue, this.#node.clock.now()));
       return;
     }
+    this.#start(queue, since);
+  }
+
+  /** Starts the first waiting request, in a batch if possible. */
+  #start(queue: RequestQueue, since: Instant): void {
+    const [first] = queue.waiting;
+    if (first === undefined) return;
     const to = this.#remotePrimaryOf(first);
     const batch = to === undefined ? [] : this.#batchFor(to, queue.waiting);
     if (to !== undefined && batch.length > 1) this.#send(to, batch, queue);
@@ -118,6 +131,14 @@ export class OrderedRequests implements ClientCache {
       const deadline = after(this.#node.clock.now(), first.timeoutMs);
       this.#runFirst(queue, { ...first.options, deadline }, since);
     }
+  }
+
+  #crossesRegions(queued: QueuedRequest): boolean {
+    if (this.#node.state.settings.home === "") return false;
+    const primary = this.#remotePrimaryOf(queued);
+    const { nodes } = this.#node.map();
+    const { region } = nodes.get(this.#node.self) ?? {};
+    return primary !== undefined && nodes.get(primary)?.region !== region;
   }
 
   /** undefined = it cannot be part of a batch. A repeated read could see the writes behind it. */
