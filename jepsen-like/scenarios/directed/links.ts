@@ -203,10 +203,12 @@ const scripts: readonly Directed[] = [
     rule: "§20 a receipt completes although a read of the link log ends before the delete",
     script(stage) {
       const { links, source } = pair(stage);
+      // The worker's probes also fetch the position, every 200 ms. WAN delay would hide that wait.
+      links.world.hasWanDelay = false;
       for (const letter of "abcdef") {
         const began = stage.now;
         const isComplete = links.changed(source, letter.repeat(65_520), everywhere);
-        stage.demand(isComplete && stage.now - began < 400, "I52", "a healthy link is late");
+        stage.demand(isComplete && stage.now - began < 150, "I52", "a healthy link is late");
       }
       links.finish({ allowsGaps: false });
     },

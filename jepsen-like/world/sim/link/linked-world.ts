@@ -28,6 +28,7 @@ export class LinkedWorld {
   readonly home: LinkedRegion;
   readonly scheduler: Scheduler;
   readonly random: Random;
+  hasWanDelay = true;
 
   constructor(regions: readonly [LinkedRegion, ...LinkedRegion[]]) {
     this.regions = regions;
@@ -73,7 +74,7 @@ export class LinkedWorld {
     const { scheduler, random } = this;
     const timeout = scheduler.after(timeoutMs, () => done(new Error("timed out")));
     const travel = (arrive: () => void): void => {
-      const ms = from === to ? 0.5 : 40 + random.float() * 60;
+      const ms = from === to || !this.hasWanDelay ? 0.5 : 40 + random.float() * 60;
       scheduler.after(ms, () => this.reaches(from, to) && arrive());
     };
     const respond = (result: Result): void => {
