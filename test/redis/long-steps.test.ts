@@ -2,6 +2,7 @@
 // serves other requests meanwhile.
 
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { digestOf } from "../../src/api/resp/script-store.js";
 import { utf8 } from "../../src/base/bytes.js";
 import { runDetached } from "../../src/cache/write/detached-view.js";
 import { ReadSet } from "../../src/driver/shard/read-set.js";
@@ -89,7 +90,14 @@ it("needs few round trips for the keys that a script derives from a list", () =>
       sum = sum + redis.call('EXISTS', 'job:' .. id) + redis.call('DEL', 'job:' .. id .. ':logs')
     end return sum`);
   trips = 0;
-  const script = { source, sha: "1", keys: [], args: [], isRead: false, home: utf8("ids") };
+  const script = {
+    source,
+    sha: digestOf(source),
+    keys: [],
+    args: [],
+    isRead: false,
+    home: utf8("ids"),
+  };
   expect(perform(shard, { kind: "script", ...script })).toEqual([":2\r\n"]);
   expect(trips).toBeLessThan(20);
 });

@@ -1,6 +1,7 @@
 // What scripts may take from their node, and leave to others. How they answer is held against Redis
 // itself: see like-redis.test.ts.
 import { describe, expect, it } from "vitest";
+import { digestOf } from "../../src/api/resp/script-store.js";
 import { fromUtf8 } from "../../src/base/bytes.js";
 import { ScriptBudget } from "../../src/redis/lua/budget.js";
 import { checkScript, runScript } from "../../src/redis/lua/run-script.js";
@@ -9,11 +10,10 @@ import { SmallMembers } from "../../src/redis/types/small-collections.js";
 import { Work } from "../../src/redis/types/work.js";
 import { stillWorld } from "./step-world.js";
 
-let last = 0;
 const run = (text: string) => {
   const source = Buffer.from(text);
   const world = { call: () => null, budget: new ScriptBudget(stillWorld().clock) };
-  return runScript({ source, sha: `${++last}`, keys: [], args: [] }, world);
+  return runScript({ source, sha: digestOf(source), keys: [], args: [] }, world);
 };
 
 describe("a script", () => {
@@ -95,10 +95,10 @@ describe("a script", () => {
 
   it("is compiled again when others took its place", () => {
     const text = (at: number) => Buffer.from(`return ${at} -- ${"x".repeat(10_000)}`);
-    for (let at = 0; at < 300; at++) checkScript(text(at), `kept-${at}`);
+    for (let at = 0; at < 300; at++) checkScript(text(at), digestOf(text(at)));
     for (const at of [0, 150, 299]) {
       const world = { call: () => null, budget: new ScriptBudget(stillWorld().clock) };
-      const script = { source: text(at), sha: `kept-${at}`, keys: [], args: [] };
+      const script = { source: text(at), sha: digestOf(text(at)), keys: [], args: [] };
       expect(runScript(script, world)).toBe(at);
     }
   });

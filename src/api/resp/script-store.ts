@@ -49,7 +49,8 @@ class ScriptCache {
 }
 
 const mib = 1024 * 1024;
-const digestOf = (source: Uint8Array): string => createHash("sha1").update(source).digest("hex");
+export const digestOf = (source: Uint8Array): string =>
+  createHash("sha1").update(source).digest("hex");
 
 export class ScriptStore {
   readonly #peers: Pick<Peers, "tell">;
