@@ -15,6 +15,7 @@ import { type Handle, none } from "./eviction/item-access.js";
 import { plainFootprint } from "./footprint.js";
 import type { Namespace } from "./namespace.js";
 import type { ShardState } from "./shard-state.js";
+import { type DraftPages, storedPages } from "./write/step-pages.js";
 import { expiresAt } from "./write/ttl.js";
 
 /** The item's namespace, if {@link findPlain} can look its key up there. */
@@ -35,6 +36,15 @@ export function findPlain(state: ShardState, namespace: Namespace, item: PlainIt
   let present = index.seek(item.hash);
   while (present !== none && !items.holds(present, owner, item)) present = index.next();
   return present;
+}
+
+/** See {@link ShardStore.pagesOfPlain}. */
+export function pagesOfPlain(state: ShardState, item: PlainItem): DraftPages | undefined {
+  const namespace = namespaceOfPlain(state, item);
+  if (namespace === undefined) return undefined;
+  const present = findPlain(state, namespace, item);
+  const pages = present === none ? undefined : state.items.kept(present).pages;
+  return pages && storedPages(state, namespace, pages);
 }
 
 /**

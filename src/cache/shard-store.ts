@@ -42,7 +42,7 @@ import {
 } from "../model/shard-store.js";
 import type { SampledItem, Steps } from "../model/statistics/item-sample.js";
 import type { NamespaceStats } from "../model/statistics/namespace-stats.js";
-import type { StepProgram } from "../model/step.js";
+import type { StepPages, StepProgram } from "../model/step.js";
 import { applyRecord } from "./apply.js";
 import { overflow } from "./budget/budget.js";
 import { usageOf } from "./budget/node-room.js";
@@ -51,7 +51,13 @@ import { digestOf } from "./digest.js";
 import { type Handle, none } from "./eviction/item-access.js";
 import { isRefreshDue, refreshLoadsMax, staleness } from "./expiry/stale.js";
 import { Sweeper } from "./expiry/sweeper.js";
-import { applyInPlace, decidePlain, findPlain, namespaceOfPlain } from "./fast-path.js";
+import {
+  applyInPlace,
+  decidePlain,
+  findPlain,
+  namespaceOfPlain,
+  pagesOfPlain,
+} from "./fast-path.js";
 import { countStale, dropEvictableCollections, walkClass } from "./item-classes.js";
 import { hashOf } from "./key-hash.js";
 import { mergeInto } from "./merged-items.js";
@@ -131,6 +137,14 @@ export class CacheShardStore implements ShardStore {
     const item = findPlain(this.#state, namespace, plain);
     out.isHit = this.#answer(namespace, item, plain.hash, plain.time, out);
     return true;
+  }
+
+  pagesOfPlain(item: PlainItem): StepPages | undefined {
+    return pagesOfPlain(this.#state, item);
+  }
+
+  behindMs(slot: Slot): number {
+    return this.#state.past.behindMs(slot);
   }
 
   writtenAt(item: PlainItem, version: Sequence): ShardTime {

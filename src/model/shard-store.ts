@@ -34,7 +34,7 @@ import type { Merge, MergedPart, SlotRange } from "./shard-map.js";
 import type { SampledItem, SampleQuota, Steps } from "./statistics/item-sample.js";
 import type { CurveCounts } from "./statistics/miss-curve.js";
 import type { NamespaceStats } from "./statistics/namespace-stats.js";
-import type { StepWait } from "./step.js";
+import type { StepPages, StepWait } from "./step.js";
 
 /** The result of a read. The caller reuses one object for all reads. */
 export class ReadResult {
@@ -264,6 +264,10 @@ export type ShardStore = {
    * False = it needs {@link read}, and nothing has happened.
    */
   readPlain(item: PlainItem, out: ReadResult): boolean;
+  /** The pages of the item that was read, if it has any. They are valid until the next write. */
+  pagesOfPlain(item: PlainItem): StepPages | undefined;
+  /** How far the clock of a slot's atomic operations is behind the shard's, after a merge. */
+  behindMs(slot: Slot): number;
   /** When the item that was read has been written. */
   writtenAt(item: PlainItem, version: Sequence): ShardTime;
 

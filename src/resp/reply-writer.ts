@@ -74,6 +74,11 @@ export class ReplyWriter {
     this.#end = at + 5;
   }
 
+  /** Starts an array whose elements the caller writes next. */
+  arrayHeader(length: number): void {
+    this.#head(0x2a, length);
+  }
+
   null(): void {
     this.#raw(nulls[this.version]);
   }

@@ -1,5 +1,7 @@
 // Redis replies as plain data. The reply writer encodes them in the client's protocol version.
 
+import { utf8 } from "../base/bytes.js";
+
 /** An error. Its text begins with a word in capitals, by which clients tell errors apart. */
 export type ErrorReply = { readonly kind: "error"; readonly text: string };
 
@@ -38,6 +40,7 @@ export type Reply =
   | { readonly kind: "encoded"; readonly bytes: Uint8Array };
 
 export const ok: Reply = { kind: "status", text: "OK" };
+export const queued: Reply = { kind: "encoded", bytes: utf8("+QUEUED\r\n") };
 
 export function errorReply(text: string): ErrorReply {
   return { kind: "error", text };

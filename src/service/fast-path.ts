@@ -2,6 +2,7 @@
 // before the batch, and the lease is checked once after it. Declined requests go to `execute`.
 // Hot path: bench:mix.
 
+import { emptyBytes } from "../base/bytes.js";
 import { after, type Instant, longAgo } from "../base/time.js";
 import { type NamespaceRecord, readModeOf } from "../control/state/control-state.js";
 import type { ShardFastPath } from "../driver/shard/fast-path.js";
@@ -10,6 +11,7 @@ import { type DataRequest, isRead } from "../model/data-request.js";
 import type { MapVersion, NamespaceId, Slot } from "../model/ids.js";
 import { limits } from "../model/limits.js";
 import type { ReadMode } from "../model/namespace-config.js";
+import { homeTagOf } from "../model/one-slot.js";
 import { PlainItem } from "../model/plain-item.js";
 import type { ShardMap } from "../model/shard-map.js";
 import { ReadResult } from "../model/shard-store.js";
@@ -38,6 +40,9 @@ export class FastPathRoute {
   readonly isLoaded: boolean;
   /** Whether no service layer concerns any of its requests. */
   readonly isDirect: boolean;
+  /** Whether none does, except that a single-slot namespace adds its `prefix` to keys. */
+  readonly isBatched: boolean;
+  readonly prefix: Uint8Array;
   /** Where its requests are counted, once there were some. */
   gets: MeteredRequests | undefined = undefined;
   loads: MeteredRequests | undefined = undefined;
@@ -54,7 +59,9 @@ export class FastPathRoute {
     this.isWritten = this.isRead && config.writePolicy === "cache";
     this.isLoaded = config.origin === "read_through";
     const isImported = config.import !== "none" && config.import !== "finished";
-    this.isDirect = this.isWritten && config.origin === "none" && !isImported;
+    this.isBatched = config.writePolicy === "cache" && config.origin === "none" && !isImported;
+    this.isDirect = this.isBatched && !config.oneSlot;
+    this.prefix = config.oneSlot ? homeTagOf(record.id) : emptyBytes;
   }
 }
 
@@ -85,7 +92,7 @@ export class FastPath {
   #row: MeteredRequests | undefined;
   #uncounted = 0;
   /** What a request of the last batch took. */
-  #eachMs = 0;
+  eachMs = 0;
 
   constructor(node: FastPathNode, meter: ListenerMeter) {
     this.#node = node;
@@ -131,7 +138,7 @@ export class FastPath {
    * answered
    */
   read(route: FastPathRoute, epoch: number, mayLoad: boolean): ShardFastPath | undefined {
-    const shard = route.isRead ? this.#primary(route, epoch) : undefined;
+    const shard = route.isRead ? this.primary(route, epoch) : undefined;
     if (!shard?.read(this.item, this.result, this.now, mayLoad || route.isLoaded)) {
       return undefined;
     }
@@ -151,7 +158,7 @@ export class FastPath {
    * @param mayWait whether the caller uses {@link ShardFastPath.awaitCopies} for an `insync` item
    */
   write(route: FastPathRoute, epoch: number, mayWait: boolean): ShardFastPath | undefined {
-    const shard = route.isWritten ? this.#primary(route, epoch) : undefined;
+    const shard = route.isWritten ? this.primary(route, epoch) : undefined;
     if (!shard?.set(this.item, this.now, mayWait)) return undefined;
     route.sets ??= this.#meter.of("set", route.name);
     if (!this.item.insync) this.#count(route.sets);
@@ -174,7 +181,7 @@ export class FastPath {
     const call = new DirectCall(now, deadline, after(now, limits.longDeadlineMs));
     if (!call.start(node, request, 0)) return undefined;
     if (call.reply !== undefined)
-      this.#meterOf(route, request).add(node.clock.now() - now, undefined);
+      this.#meterOf(route, request.kind).add(node.clock.now() - now, undefined);
     return call;
   }
 
@@ -186,7 +193,12 @@ export class FastPath {
     return shard?.primary?.node === node.self && node.shard(shard.id)?.row.servesAt(0) === true;
   }
 
-  #meterOf(route: FastPathRoute, { kind }: DataRequest): MeteredRequests {
+  /** Counts a request that the batch has answered through a view (batch-view.ts). */
+  count(route: FastPathRoute, kind: DataRequest["kind"]): void {
+    this.#count(this.#meterOf(route, kind));
+  }
+
+  #meterOf(route: FastPathRoute, kind: DataRequest["kind"]): MeteredRequests {
     if (kind !== "step") return this.#meter.of(kind, route.name);
     route.steps ??= this.#meter.of(kind, route.name);
     return route.steps;
@@ -198,14 +210,15 @@ export class FastPath {
     this.#shards = undefined;
     if (this.#answered === 0) return true;
     const now = this.#node.clock.now();
-    this.#eachMs = (now - this.now) / this.#answered;
+    this.eachMs = (now - this.now) / this.#answered;
     this.#answered = 0;
     this.#tellMeter();
     // ⚑ batch-ends-under-its-lease
     return this.#node.leased(now, 0) === shards;
   }
 
-  #primary({ id }: FastPathRoute, epoch: number): ShardFastPath | undefined {
+  /** The local primary that serves the item's key in this batch. */
+  primary({ id }: FastPathRoute, epoch: number): ShardFastPath | undefined {
     const { item } = this;
     item.namespace = id;
     this.slot = slotIn(item.view, item.keyAt, item.keyEnd);
@@ -234,7 +247,7 @@ export class FastPath {
   }
 
   #tellMeter(): void {
-    if (this.#uncounted > 0) this.#row?.latencies.add(this.#eachMs, this.#uncounted);
+    if (this.#uncounted > 0) this.#row?.latencies.add(this.eachMs, this.#uncounted);
     this.#uncounted = 0;
   }
 }

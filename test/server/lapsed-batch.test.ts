@@ -2,7 +2,7 @@
 import { expect, it } from "vitest";
 import { anybody, openGuard } from "../../src/api/admission/guard.js";
 import { SessionFastPath } from "../../src/api/grpc/session/fast-path.js";
-import { RespFastPath } from "../../src/api/resp/fast-path.js";
+import { RespFastPath } from "../../src/api/resp/batch/fast-path.js";
 import { WrittenShards } from "../../src/api/resp/written-shards.js";
 import { fromUtf8, utf8 } from "../../src/base/bytes.js";
 import { ReplyWriter } from "../../src/resp/reply-writer.js";

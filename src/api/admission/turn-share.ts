@@ -1,6 +1,7 @@
 // Limits the time that client requests may take in one event loop iteration, so that the node still
 // sends heartbeats under overload.
 
+import { performance } from "node:perf_hooks";
 import { RingBuffer } from "../../base/ring-buffer.js";
 
 /** Milliseconds of work on requests before timers run again. */

@@ -1,6 +1,7 @@
 // Per-command call counts and latency for INFO, and the slow log for SLOWLOG. A command is timed
 // from its start on this node until its reply is available there. Hot path: bench:mix.
 
+import { performance } from "node:perf_hooks";
 import type { Described } from "../../redis/commands/command.js";
 import { type Args, bytesOf, textOf } from "../../redis/types/args.js";
 import { isError, type Reply } from "../../resp/reply.js";
@@ -75,14 +76,14 @@ export class CommandStats {
     this.commands += gets + sets;
   }
 
-  /** One of those calls was answered with an error. */
-  failedPlain(name: "get" | "set", error: Reply): void {
+  /** A call in a batch was answered with an error. */
+  failedPlain(name: string, error: Reply): void {
     this.#countsOf(name).failed++;
     this.#noteError(error);
     this.#noteRejection(error, { command: name });
   }
 
-  #count(name: string): CommandCounts {
+  count(name: string): CommandCounts {
     const counts = this.#countsOf(name);
     counts.calls++;
     this.commands++;
@@ -91,7 +92,7 @@ export class CommandStats {
 
   /** @param reply undefined = the command has none */
   ended({ command, words, client, namespace: own, begunAt }: Call, reply: Reply | undefined): void {
-    const counts = this.#count(callName(command, words));
+    const counts = this.count(callName(command, words));
     if (reply !== undefined && this.#noteError(reply)) counts.failed++;
     // A rejected step of a transaction gives the same error to all its commands.
     const error = command.name === "exec" && Array.isArray(reply) ? reply.find(isError) : reply;

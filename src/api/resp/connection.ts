@@ -1,7 +1,7 @@
 // One Redis client connection: parses requests, runs them in order and writes the replies in order.
 // Replies produced in one event loop iteration are sent together. Hot path: bench:mix.
 
-import { utf8 } from "../../base/bytes.js";
+import { performance } from "node:perf_hooks";
 import type { Action, NamespaceView } from "../../model/access.js";
 import { CacheError } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
@@ -10,7 +10,7 @@ import type { Logger } from "../../ports/logger.js";
 import type { ItemCommand } from "../../redis/commands/command.js";
 import type { CommandIndex } from "../../redis/commands/command-index.js";
 import type { Args } from "../../redis/types/args.js";
-import { type ErrorReply, errorReply, ok, type Reply } from "../../resp/reply.js";
+import { type ErrorReply, errorReply, ok, queued, type Reply } from "../../resp/reply.js";
 import type { ReplyWriter, RespVersion } from "../../resp/reply-writer.js";
 import { ProtocolError, RequestParser } from "../../resp/request-parser.js";
 import { ReadYourWrites } from "../../service/read-your-writes.js";
@@ -19,6 +19,8 @@ import type { AccessGuard, Caller } from "../admission/guard.js";
 import type { RateLimiter, RateLimiters } from "../admission/rate-limiter.js";
 import type { TurnShare } from "../admission/turn-share.js";
 import { failureReply, notSignedIn, rateLimitError, refusalOf } from "./admission.js";
+import type { CommandBatch } from "./batch/command-batch.js";
+import type { RespFastPath } from "./batch/fast-path.js";
 import {
   type Client,
   type Command,
@@ -32,7 +34,6 @@ import type { ClientMemory, Holder } from "./client-memory.js";
 import { isVisible } from "./client-visibility.js";
 import { type Call, callName } from "./command-stats.js";
 import { errorOf } from "./data.js";
-import type { RespFastPath } from "./fast-path.js";
 import { ItemRuns } from "./item-runs.js";
 import type { Viewer } from "./peers.js";
 import { denialOf, readsAnyDatabase } from "./permissions.js";
@@ -58,6 +59,7 @@ export type ConnectionOptions = {
 /** The parts that all clients of a node share. */
 export type SharedParts = {
   readonly quick: RespFastPath;
+  readonly batch: CommandBatch;
   readonly guard: AccessGuard;
   readonly bounds: RateLimiters;
   readonly index: CommandIndex<Command>;
@@ -75,7 +77,6 @@ const pieceBytes = 256 * 1024;
 const owedBytesMax = 8 * 1024 * 1024;
 /** Replies that may be due before a command that others may overtake holds them up, too. */
 const overtakenMax = 256;
-const queued: Reply = { kind: "encoded", bytes: utf8("+QUEUED\r\n") };
 
 export class Connection implements Client, Holder {
   readonly id: number;
@@ -399,16 +400,18 @@ export class Connection implements Client, Holder {
     return this.#due.length < limits.sessionOperationsMax;
   }
 
-  /** Answers the plain GETs and SETs that come next. False = there is none, or it cannot. */
+  /** Answers the next requests as a batch. False = the first one needs the general path. */
   #answerQuickly(): boolean {
-    const { quick } = this.#options;
+    const { quick, batch } = this.#options;
     const { caller } = this;
     const parser = this.#parser;
-    if (!parser.isBetween || !quick.finds(parser)) return false;
+    if (!parser.isBetween) return false;
     if (caller === undefined || this.#due.length > 0 || this.isImporter) return false;
     if (this.transaction !== undefined || this.tracker !== undefined) return false;
     if (this.#isSkipped || this.wantsReplies !== "yes") return false;
     if ((this.version === 2 && this.isSubscriber) || this.services.stats.timesAll) return false;
+    const isPrefixed = this.services.data.options.facts.of(this.namespace).tag !== undefined;
+    if (isPrefixed || !quick.finds(parser)) return batch.answer(parser, this, this.#bound);
     return quick.answer(parser, this, caller, this.#bound);
   }
 

@@ -30,6 +30,8 @@ import type { AccessGuard } from "../admission/guard.js";
 import type { RateLimiters } from "../admission/rate-limiter.js";
 import { TurnShare } from "../admission/turn-share.js";
 import { allCommands } from "./all-commands.js";
+import { CommandBatch } from "./batch/command-batch.js";
+import { RespFastPath } from "./batch/fast-path.js";
 import type { Client, Services } from "./client.js";
 import { ClientMemory } from "./client-memory.js";
 import { isVisible } from "./client-visibility.js";
@@ -40,7 +42,6 @@ import { Connection, type SharedParts } from "./connection.js";
 import { Data } from "./data.js";
 import { type Database, Databases } from "./databases.js";
 import { direct } from "./direct-socket.js";
-import { RespFastPath } from "./fast-path.js";
 import { Keyspace } from "./keyspace.js";
 import type { MaybeAsync } from "./maybe-async.js";
 import { NamespaceFacts } from "./namespace-facts.js";
@@ -109,6 +110,7 @@ export class RedisListener {
       logger,
       writer,
       quick: new RespFastPath({ plain, guard, writer }),
+      batch: new CommandBatch(plain, writer),
       index: new CommandIndex(allCommands),
       traffic: { bytesIn: 0, bytesOut: 0 },
       share: new TurnShare(),

@@ -14,6 +14,14 @@ import { type DataClient, errorOf } from "./data.js";
 
 const always = { kind: "none" } as const;
 
+/** The native request that each of these commands usually becomes. */
+export const nativeKinds: ReadonlyMap<string, DataRequest["kind"]> = new Map([
+  ["get", "get"],
+  ["set", "set"],
+  ...["incr", "decr", "incrby", "decrby"].map((name) => [name, "increment"] as const),
+  ...["del", "unlink"].map((name) => [name, "delete"] as const),
+]);
+
 function setRequest(
   namespace: string,
   key: Uint8Array,

@@ -5,8 +5,11 @@ import type { PageChange, PageEdit, PagesOf } from "../../model/data-record.js";
 import { limits } from "../../model/limits.js";
 import { pageKey } from "../../model/page-key.js";
 import type { StepPages } from "../../model/step.js";
+import { none } from "../eviction/item-access.js";
 import { plainFootprint } from "../footprint.js";
-import { edited, lastingPage, pageBuffer } from "../page-edits.js";
+import type { Namespace } from "../namespace.js";
+import { edited, lastingPage, pageBuffer, viewOf } from "../page-edits.js";
+import type { ShardState } from "../shard-state.js";
 
 /** A page that was changed. */
 type Draft = {
@@ -29,6 +32,14 @@ const editHeadBytes = 8;
 export function tooManyPages(pagesMax: number): CacheError {
   const text = `an atomic operation can change at most ${pagesMax} collection pages`;
   return new CacheError("ITEM_TOO_LARGE", `${text}: change fewer elements at once`);
+}
+
+/** The pages of an item as a shard stores them. */
+export function storedPages(state: ShardState, namespace: Namespace, pages: PagesOf): DraftPages {
+  return new DraftPages(pages, (key) => {
+    const page = state.find(namespace, key);
+    return page === none ? undefined : viewOf(state, page);
+  });
 }
 
 export class DraftPages implements StepPages {

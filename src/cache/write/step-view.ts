@@ -22,13 +22,12 @@ import type {
   StepWrite,
 } from "../../model/step.js";
 import { none } from "../eviction/item-access.js";
-import { viewOf } from "../page-edits.js";
 import { keysFrom } from "../walk.js";
 import { type Decision, stillDirty, type Target } from "./decision.js";
 import { checkItemTags, checkKey, checkTtl, checkValue } from "./request-check.js";
 import { Draft } from "./step-draft.js";
 import { withOwnChanges } from "./step-keys.js";
-import { DraftPages, tooManyPages, type WrittenPage } from "./step-pages.js";
+import { type DraftPages, storedPages, tooManyPages, type WrittenPage } from "./step-pages.js";
 
 /** The cluster version that introduced pages. */
 const pagesSince = 3;
@@ -239,10 +238,7 @@ export class StepView implements StepItems {
 
   #pagesOf(pages: PagesOf): DraftPages {
     const { state, namespace } = this.#decision;
-    return new DraftPages(pages, (key) => {
-      const page = state.find(namespace, key);
-      return page === none ? undefined : viewOf(state, page);
-    });
+    return storedPages(state, namespace, pages);
   }
 
   #draftForWrite(key: Uint8Array): Draft {

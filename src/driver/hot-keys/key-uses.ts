@@ -39,7 +39,8 @@ export class KeyUses {
     if (!sampler.isNext() || request.kind === "invalidate") return;
     const namespace = this.#store.resolve(request.namespace);
     const bytes = request.kind === "set" ? request.value.length : 0;
-    if (namespace !== undefined) sampler.write(namespace, request.key, bytes);
+    const use = request.kind === "step" && request.isRead ? "read" : "write";
+    if (namespace !== undefined) sampler[use](namespace, request.key, bytes);
   }
 
   /** Counts reads that clients' near caches answered. */

@@ -4,7 +4,7 @@
 import type { Instant } from "../../base/time.js";
 import type { Listable } from "../../base/work-list.js";
 import type { DataRecord } from "../../model/data-record.js";
-import type { Sequence, ShardId } from "../../model/ids.js";
+import type { Sequence, ShardId, ShardTime } from "../../model/ids.js";
 import type { PlainItem } from "../../model/plain-item.js";
 import type { Eviction, ReadResult, ShardStore } from "../../model/shard-store.js";
 import type { Replica } from "../../replication/replica.js";
@@ -26,7 +26,7 @@ export type ShardFastPathParts = {
   readonly longSteps: LongSteps;
   readonly links: LinkRecords;
   /** Says whether the copy's effects will be carried out anyway. */
-  readonly driver: Listable;
+  readonly driver: Listable & { readonly hasBlockedClients: boolean };
   readonly mayServe: () => boolean;
   readonly append: (records: readonly DataRecord[], now: Instant) => Sequence;
   readonly evict: (evictions: readonly Eviction[], now: Instant) => void;
@@ -78,6 +78,13 @@ export class ShardFastPath {
    * @param mayLoad whether somebody could load the value: only hits that need no load are possible
    */
   read(item: PlainItem, out: ReadResult, now: Instant, mayLoad: boolean): boolean {
+    if (!this.lookUp(item, out, now, mayLoad)) return false;
+    if (this.#sampler.isNext()) this.uses.plain(item, "read", out.isHit ? out.length : 0);
+    return true;
+  }
+
+  /** The same without hot key sampling, for the read that precedes a write. */
+  lookUp(item: PlainItem, out: ReadResult, now: Instant, mayLoad: boolean): boolean {
     const { store, replica } = this;
     item.time = replica.shardTime(now);
     if (!store.readPlain(item, out)) return false;
@@ -90,7 +97,6 @@ export class ShardFastPath {
       store.uncount(item.namespace, isHit);
       return false;
     }
-    if (this.#sampler.isNext()) this.uses.plain(item, "read", isHit ? out.length : 0);
     return true;
   }
 
@@ -107,11 +113,46 @@ export class ShardFastPath {
     const evictions = store.decidePlain(item);
     if (evictions === undefined) return this.#evaluate(item, now);
     if (item.insync && !(mayWait && this.#mayAwait(item))) return false;
+    this.#log(item, evictions, now);
+    return true;
+  }
+
+  /**
+   * Logs the only change of an atomic operation, whose expiry is already decided. False = it needs
+   * a step, and nothing has changed.
+   */
+  commit(kind: "set" | "touch", item: PlainItem, expiresAt: ShardTime, now: Instant): boolean {
+    const { store, replica } = this;
+    const { longSteps, links, driver } = this.#parts;
+    if (longSteps.isRunningOn(store) || links.sendsWrites(item.namespace)) return false;
+    // They must be served before the next command runs.
+    if (this.mayBeAwaited && driver.hasBlockedClients) return false;
+    if (kind === "touch") return this.#touch(item, expiresAt, now);
+    item.time = replica.shardTime(now);
+    item.stamp = replica.last();
+    const evictions = store.decidePlain(item);
+    if (evictions === undefined || item.insync) return false;
+    item.expiresAt = expiresAt;
+    this.#log(item, evictions, now);
+    return true;
+  }
+
+  #touch(item: PlainItem, expiresAt: ShardTime, now: Instant): boolean {
+    const { store } = this;
+    const { namespace, key } = item;
+    if (store.configOf(namespace)?.config.writeConcern === "insync" || store.hasDirty())
+      return false;
+    const record: DataRecord = { kind: "touch", namespace, key, expiresAt, dedupe: undefined };
+    item.sequence = this.#parts.append([record], now);
+    if (this.#sampler.isNext()) this.uses.plain(item, "write", 0);
+    return true;
+  }
+
+  #log(item: PlainItem, evictions: readonly Eviction[], now: Instant): void {
     if (evictions.length > 0) this.#parts.evict(evictions, now);
-    replica.appendPlain(item, now);
+    this.replica.appendPlain(item, now);
     if (this.#sampler.isNext()) this.uses.plain(item, "write", item.valueEnd - item.valueAt);
     if (this.mayBeAwaited || !this.#driver.isListed) this.#parts.appended([item], now);
-    return true;
   }
 
   /** Tells the waiter when the copies have the `insync` set that was just logged. */

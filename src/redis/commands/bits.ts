@@ -1,6 +1,7 @@
 // Redis bitmap commands, such as SETBIT, BITCOUNT, BITOP and BITFIELD. Bit 0 is the most
 // significant bit of the first byte.
 
+import { pooledBytes } from "../../base/byte-pool.js";
 import { emptyBytes } from "../../base/bytes.js";
 import type { Reply } from "../../resp/reply.js";
 import {
@@ -38,7 +39,7 @@ function offsetOf(word: Uint8Array | undefined): number {
 
 /** A copy that has at least this many bits. */
 function withRoom(value: Uint8Array, bits: number): Uint8Array {
-  const copy = new Uint8Array(Math.max(value.length, Math.ceil(bits / 8)));
+  const copy = pooledBytes(Math.max(value.length, Math.ceil(bits / 8)));
   copy.set(value);
   return copy;
 }

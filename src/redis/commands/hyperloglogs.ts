@@ -3,12 +3,13 @@
 import { emptyBytes } from "../../base/bytes.js";
 import { ok, type Reply } from "../../resp/reply.js";
 import type { Args } from "../types/args.js";
-import { hasSeen, Sketch, storedCount } from "../types/hyperloglog.js";
+import { Sketch, storedCount, withElements } from "../types/hyperloglog.js";
 import type { Items } from "../types/items.js";
 import { everyKey, itemCommands } from "./command.js";
 
 /** Reading a sketch takes about as long as reading so many elements of a collection. */
 const elementsPerSketch = 200;
+const emptySketch = new Sketch().encode();
 
 function unionOf(items: Items, keys: Args): Sketch {
   const sketch = new Sketch();
@@ -23,12 +24,9 @@ function unionOf(items: Items, keys: Args): Sketch {
 
 function add(items: Items, [, key = emptyBytes, ...elements]: Args): Reply {
   const present = items.text(key);
-  if (present !== undefined && hasSeen(present, elements)) return 0;
-  const sketch = new Sketch();
-  if (present !== undefined) sketch.merge(present);
-  const changes = elements.filter((element) => sketch.add(element)).length;
-  if (present !== undefined && changes === 0) return 0;
-  items.put(key, sketch.encode(), "keep");
+  const value = withElements(present ?? emptySketch, elements);
+  if (value === present) return 0;
+  items.put(key, value, "keep");
   return 1;
 }
 

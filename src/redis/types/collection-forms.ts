@@ -5,13 +5,13 @@ import { bytesOf } from "./args.js";
 import type { Elements, Hash, List, Members, Scores } from "./collection-access.js";
 import {
   type CollectionKind,
-  decodeList,
   encodeHash,
   encodeList,
   encodeMembers,
   encodeScores,
 } from "./collections.js";
 import { PackedHash, PackedMembers, PackedScores } from "./packed-collections.js";
+import { PackedList } from "./packed-list.js";
 import type { Entry } from "./paged/entry-tree.js";
 import { ExpiringHash } from "./paged/expiring-hash.js";
 import { PagedHash, PagedList, PagedMembers, PagedScores } from "./paged/paged-collections.js";
@@ -70,7 +70,7 @@ export const setForm: CollectionForm<Members, SmallMembers> = {
 export const listForm: CollectionForm<List, SmallList> = {
   kind: "list",
   empty: () => new SmallList(),
-  decode: decodeList,
+  decode: (value) => new PackedList(value),
   encode: encodeList,
   open: (trees) => new PagedList(trees),
   fill: (trees, { elements }) =>

@@ -9,6 +9,7 @@
 //   01nnnnnn nnnnnnnn  n + 1 zeros
 //   1vvvvvnn           n + 1 registers with the value v + 1
 
+import { copyBytes, pooledBytes } from "../../base/byte-pool.js";
 import { utf8 } from "../../base/bytes.js";
 import { CommandError } from "./args.js";
 import { murmur64 } from "./murmur.js";
@@ -61,7 +62,7 @@ export class Sketch {
       if (code < 0x40) index += code + 1;
       else if (code < 0x80) index += (((code & 0x3f) << 8) | (value[at++] ?? 0)) + 1;
       else {
-        const rank = ((code >> 2) & 0x1f) + 1;
+        const rank = rankOf(code);
         for (const end = index + (code & 3) + 1; index < end; index++) {
           if (rank > (registers[index] ?? rank)) registers[index] = rank;
         }
@@ -112,12 +113,7 @@ export class Sketch {
       const end = rank === 0 ? registerCount : Math.min(index + 4, registerCount);
       let more = 0;
       while (++index < end && registers[index] === rank) more++;
-      if (rank > 0) value[at++] = 0x80 | ((rank - 1) << 2) | more;
-      else if (more < 0x40) value[at++] = more;
-      else {
-        value[at++] = 0x40 | (more >> 8);
-        value[at++] = more & 0xff;
-      }
+      for (const code of runOf(rank, more + 1)) value[at++] = code;
     }
     return value.slice(0, at);
   }
@@ -133,20 +129,84 @@ export class Sketch {
   }
 }
 
+/** Each changed register copies the value, so more elements than this are added by decoding it. */
+const editsMax = 16;
+
 /**
- * Whether a stored sketch would surely stay as it is. In a large one most elements change nothing,
- * and this tells so without decoding it.
+ * A stored sketch with these elements added; the same object if none has changed it.
  * @throws {CommandError} when the string is no sketch
  */
-export function hasSeen(value: Uint8Array, elements: readonly Uint8Array[]): boolean {
-  checkHead(value);
-  if (value[encodingAt] !== dense) return false;
-  return elements.every((element) => {
-    const { index, rank } = registerOf(element);
-    const at = headBytes + ((index * 6) >> 3);
-    const bits = (value[at] ?? 0) | ((value[at + 1] ?? 0) << 8);
-    return rank <= ((bits >> ((index * 6) & 7)) & 63);
-  });
+export function withElements(stored: Uint8Array, elements: readonly Uint8Array[]): Uint8Array {
+  checkHead(stored);
+  const edit = stored[encodingAt] === dense ? raiseDense : raiseSparse;
+  let value = elements.length <= editsMax ? stored : undefined;
+  for (const element of elements) value &&= edit(value, registerOf(element));
+  if (value !== undefined) return value;
+  const sketch = new Sketch();
+  sketch.merge(stored);
+  return elements.filter((element) => sketch.add(element)).length > 0 ? sketch.encode() : stored;
+}
+
+type Register = { readonly index: number; readonly rank: number };
+
+function raiseDense(value: Uint8Array, { index, rank }: Register): Uint8Array {
+  const at = headBytes + ((index * 6) >> 3);
+  const shift = (index * 6) & 7;
+  const bits = (value[at] ?? 0) | ((value[at + 1] ?? 0) << 8);
+  if (rank <= ((bits >> shift) & 63)) return value;
+  const raised = (bits & ~(63 << shift)) | (rank << shift);
+  const codes = shift > 2 ? [raised, raised >> 8] : [raised];
+  return spliced(value, at, at + codes.length, codes);
+}
+
+/** undefined = the sketch has to be decoded: it is malformed, full, or runs have to be merged. */
+function raiseSparse(value: Uint8Array, { index, rank }: Register): Uint8Array | undefined {
+  let [first, at] = [0, headBytes];
+  let [start, end, before, after, previous] = [0, 0, 0, 0, 0];
+  while (at < value.length) {
+    const code = value[at] ?? 0;
+    const isLong = code >> 6 === 1;
+    const low = code < 0x80 ? code & 0x3f : code & 3;
+    const next = first + 1 + (isLong ? (low << 8) | (value[at + 1] ?? 0) : low);
+    const size = isLong ? 2 : 1;
+    if (next <= index) previous = code;
+    else if (first <= index)
+      [start, end, before, after] = [at, at + size, index - first, next - index - 1];
+    first = next;
+    at += size;
+  }
+  if (first !== registerCount || at !== value.length) return undefined;
+  const present = rankOf(value[start]);
+  if (rank <= present) return value;
+  const [left, right] = [rankOf(previous), rankOf(value[end])];
+  const merges = (before === 0 && left === rank) || (after === 0 && right === rank);
+  const codes = [...runOf(present, before), ...runOf(rank, 1), ...runOf(present, after)];
+  const isFull = rank > sparseValueMax || value.length + codes.length > sparseBytesMax;
+  if (merges || isFull || (present > 0 && right === present)) return undefined;
+  return spliced(value, start, end, codes);
+}
+
+function rankOf(code = 0): number {
+  return code < 0x80 ? 0 : ((code >> 2) & 0x1f) + 1;
+}
+
+/** The sparse encoding of up to four equal registers, or of any number of empty ones. */
+function runOf(rank: number, length: number): number[] {
+  const more = length - 1;
+  if (length === 0) return [];
+  if (rank > 0) return [0x80 | ((rank - 1) << 2) | more];
+  return more < 0x40 ? [more] : [0x40 | (more >> 8), more & 0xff];
+}
+
+/** A copy with a range replaced, and without a cached count. */
+function spliced(value: Uint8Array, start: number, end: number, codes: number[]): Uint8Array {
+  const copy = pooledBytes(value.length + codes.length - (end - start));
+  copyBytes(copy, 0, value, 0, start);
+  copy.set(codes, start);
+  copyBytes(copy, start + codes.length, value, end);
+  copy.fill(0, countAt, outdatedAt);
+  copy[outdatedAt] = 0x80;
+  return copy;
 }
 
 /** The count that Redis has left in a sketch, if it still holds. */
@@ -164,7 +224,7 @@ function checkHead(value: Uint8Array): void {
 }
 
 /** The low bits of the hash choose the register; the rank counts the zeros above them, plus one. */
-function registerOf(element: Uint8Array): { readonly index: number; readonly rank: number } {
+function registerOf(element: Uint8Array): Register {
   const { high, low } = murmur64(element, seed);
   const rest = low >>> indexBits;
   const zeros = rest === 0 ? 32 - indexBits + trailingZeros(high) : trailingZeros(rest);

@@ -6,7 +6,16 @@ import { DecodeError, Writer } from "../../base/binary.js";
 import { copyBytes, pooledBytes } from "../../base/byte-pool.js";
 import { byteTextIn, emptyBytes } from "../../base/bytes.js";
 import { bytesOf } from "./args.js";
-import type { Field, Hash, Members, Named, ScanPart, Scored, Scores } from "./collection-access.js";
+import type {
+  Elements,
+  Field,
+  Hash,
+  Members,
+  Named,
+  ScanPart,
+  Scored,
+  Scores,
+} from "./collection-access.js";
 import { decodeHash, decodeMembers, decodeScores, headBytes } from "./collections.js";
 import { putVarint, read, varintAt, varintBytes } from "./paged/page-text.js";
 import type { SmallHash, SmallMembers, SmallScores } from "./small-collections.js";
@@ -14,7 +23,7 @@ import type { SmallHash, SmallMembers, SmallScores } from "./small-collections.j
 /** After this many linear searches, decoding is cheaper. */
 const searchesMax = 16;
 const scoreBytes = 8;
-const score = new DataView(new ArrayBuffer(scoreBytes));
+const scoreView = new DataView(new ArrayBuffer(scoreBytes));
 
 /** An element is an optional score, a name and an optional value. Strings follow their lengths. */
 type Layout<Whole> = {
@@ -23,7 +32,7 @@ type Layout<Whole> = {
   readonly decode: (value: Uint8Array) => Whole;
 };
 
-export class Packed<Whole extends Named<unknown>> {
+export class Packed<Whole extends Elements<unknown>> {
   /** The stored encoding; outdated once there is a decoded form. It is replaced, never modified. */
   bytes: Uint8Array;
   decoded: Whole | undefined = undefined;
@@ -53,22 +62,6 @@ export class Packed<Whole extends Named<unknown>> {
     return this.decoded?.size ?? this.#count;
   }
 
-  has(name: string): boolean {
-    return this.forSearch()?.has(name) ?? this.find(name) >= 0;
-  }
-
-  delete(name: string): boolean {
-    const whole = this.forSearch();
-    if (whole !== undefined) return whole.delete(name);
-    const at = this.find(name);
-    if (at >= 0) this.#splice(at, this.end, emptyBytes, -1);
-    return at >= 0;
-  }
-
-  part(): ScanPart {
-    return { index: 0, count: this.size, next: 0 };
-  }
-
   whole(): Whole {
     this.decoded ??= this.#layout.decode(this.bytes);
     return this.decoded;
@@ -92,6 +85,48 @@ export class Packed<Whole extends Named<unknown>> {
     return this.end;
   }
 
+  /** Visits up to `count` elements from an index on. */
+  protected collect<E>(index: number, count: number, element: () => E): E[] {
+    const elements: E[] = [];
+    const last = Math.min(index + count, this.#count);
+    for (let i = 0, at = this.firstAt; i < last; i++) {
+      at = this.visit(at);
+      if (i >= index) elements.push(element());
+    }
+    return elements;
+  }
+
+  protected splice(start: number, end: number, added: Uint8Array, countChange: number): void {
+    const { bytes, firstAt } = this;
+    this.#count += countChange;
+    this.firstAt = headBytes + varintBytes(this.#count);
+    const addedAt = start + this.firstAt - firstAt;
+    this.bytes = pooledBytes(addedAt + added.length + bytes.length - end);
+    copyBytes(this.bytes, 0, bytes, 0, headBytes);
+    putVarint(this.bytes, headBytes, this.#count);
+    copyBytes(this.bytes, this.firstAt, bytes, firstAt, start);
+    copyBytes(this.bytes, addedAt, added);
+    copyBytes(this.bytes, addedAt + added.length, bytes, end);
+  }
+}
+
+class PackedNames<Whole extends Named<unknown>> extends Packed<Whole> {
+  has(name: string): boolean {
+    return this.forSearch()?.has(name) ?? this.find(name) >= 0;
+  }
+
+  delete(name: string): boolean {
+    const whole = this.forSearch();
+    if (whole !== undefined) return whole.delete(name);
+    const at = this.find(name);
+    if (at >= 0) this.splice(at, this.end, emptyBytes, -1);
+    return at >= 0;
+  }
+
+  part(): ScanPart {
+    return { index: 0, count: this.size, next: 0 };
+  }
+
   /** Visits the element with this name and returns its offset; −1 = there is none. */
   protected find(name: string): number {
     const { bytes } = this;
@@ -111,38 +146,14 @@ export class Packed<Whole extends Named<unknown>> {
   protected put(name: string, element: Writer): void {
     const at = this.find(name);
     const { length } = this.bytes;
-    if (at >= 0) this.#splice(at, this.end, element.finishPooled(), 0);
-    else this.#splice(length, length, element.finishPooled(), 1);
-  }
-
-  /** Visits up to `count` elements from an index on. */
-  protected collect<E>(index: number, count: number, element: () => E): E[] {
-    const elements: E[] = [];
-    const last = Math.min(index + count, this.#count);
-    for (let i = 0, at = this.firstAt; i < last; i++) {
-      at = this.visit(at);
-      if (i >= index) elements.push(element());
-    }
-    return elements;
-  }
-
-  #splice(start: number, end: number, added: Uint8Array, countChange: number): void {
-    const { bytes, firstAt } = this;
-    this.#count += countChange;
-    this.firstAt = headBytes + varintBytes(this.#count);
-    const addedAt = start + this.firstAt - firstAt;
-    this.bytes = pooledBytes(addedAt + added.length + bytes.length - end);
-    copyBytes(this.bytes, 0, bytes, 0, headBytes);
-    putVarint(this.bytes, headBytes, this.#count);
-    copyBytes(this.bytes, this.firstAt, bytes, firstAt, start);
-    copyBytes(this.bytes, addedAt, added);
-    copyBytes(this.bytes, addedAt + added.length, bytes, end);
+    if (at >= 0) this.splice(at, this.end, element.finishPooled(), 0);
+    else this.splice(length, length, element.finishPooled(), 1);
   }
 }
 
 const hashLayout = { hasScore: false, hasValue: true, decode: decodeHash };
 
-export class PackedHash extends Packed<SmallHash> implements Hash {
+export class PackedHash extends PackedNames<SmallHash> implements Hash {
   constructor(bytes: Uint8Array) {
     super(bytes, hashLayout);
   }
@@ -190,7 +201,7 @@ export class PackedHash extends Packed<SmallHash> implements Hash {
 
 const membersLayout = { hasScore: false, hasValue: false, decode: decodeMembers };
 
-export class PackedMembers extends Packed<SmallMembers> implements Members {
+export class PackedMembers extends PackedNames<SmallMembers> implements Members {
   constructor(bytes: Uint8Array) {
     super(bytes, membersLayout);
   }
@@ -209,8 +220,8 @@ export class PackedMembers extends Packed<SmallMembers> implements Members {
 
 const scoresLayout = { hasScore: true, hasValue: false, decode: decodeScores };
 
-/** Members are stored in insertion order, so access by rank needs the decoded form. */
-export class PackedScores extends Packed<SmallScores> implements Scores {
+/** Members are stored in insertion order, so access by rank sorts their offsets. */
+export class PackedScores extends PackedNames<SmallScores> implements Scores {
   constructor(bytes: Uint8Array) {
     super(bytes, scoresLayout);
   }
@@ -240,7 +251,9 @@ export class PackedScores extends Packed<SmallScores> implements Scores {
   }
 
   from(index: number, count: number): Iterable<Scored> {
-    return count === 0 ? [] : this.whole().from(index, count);
+    const whole = this.forSearch();
+    if (whole !== undefined) return whole.from(index, count);
+    return this.#ranked(index, count).map(({ at, score }) => [this.#nameAt(at), score]);
   }
 
   rankOf(member: string): number {
@@ -252,11 +265,46 @@ export class PackedScores extends Packed<SmallScores> implements Scores {
   }
 
   remove(index: number, count: number): void {
-    this.whole().remove(index, count);
+    const whole = count > searchesMax ? this.whole() : this.forSearch();
+    if (whole !== undefined) whole.remove(index, count);
+    else for (const [member] of this.from(index, count)) this.delete(member);
+  }
+
+  #ranked(index: number, count: number): { readonly at: number; readonly score: number }[] {
+    if (count === 0) return [];
+    const all: { at: number; score: number }[] = [];
+    // Scores are often timestamps, which are added in order.
+    let isSorted = true;
+    let previous = Number.NEGATIVE_INFINITY;
+    for (let at = this.firstAt; at < this.bytes.length; at = this.visit(at)) {
+      const score = this.#scoreAt(at);
+      isSorted &&= score > previous;
+      previous = score;
+      all.push({ at, score });
+    }
+    if (!isSorted) all.sort((a, b) => a.score - b.score || this.#compareNames(a.at, b.at));
+    return all.slice(index, index + count);
+  }
+
+  #compareNames(first: number, second: number): number {
+    const { bytes } = this;
+    const end = this.visit(first);
+    let at = this.nameAt;
+    this.visit(second);
+    let other = this.nameAt;
+    for (; at < end && other < this.end; at++, other++) {
+      if (bytes[at] !== bytes[other]) return (bytes[at] ?? 0) - (bytes[other] ?? 0);
+    }
+    return end - at - (this.end - other);
+  }
+
+  #nameAt(at: number): string {
+    this.visit(at);
+    return byteTextIn(this.bytes, this.nameAt, this.nameEnd);
   }
 
   #scoreAt(at: number): number {
-    for (let i = 0; i < scoreBytes; i++) score.setUint8(i, this.bytes[at + i] ?? 0);
-    return score.getFloat64(0, true);
+    for (let i = 0; i < scoreBytes; i++) scoreView.setUint8(i, this.bytes[at + i] ?? 0);
+    return scoreView.getFloat64(0, true);
   }
 }

@@ -24,18 +24,18 @@ export class Work {
   /** What the present command has spent. */
   #own = 0;
 
-  #sliceLeft: number;
+  sliceLeft: number;
 
   /** @param max the namespace's `max_step_elements`; 0 = none */
   constructor(max: number, slice = Number.POSITIVE_INFINITY) {
     this.max = max || Number.POSITIVE_INFINITY;
-    this.#sliceLeft = slice;
+    this.sliceLeft = slice;
   }
 
   /** Counts work against the slice only. @throws {CacheError} when that is used up */
   charge(elements: number): void {
-    this.#sliceLeft -= elements;
-    if (this.#sliceLeft < 0) throw exceedsSlice();
+    this.sliceLeft -= elements;
+    if (this.sliceLeft < 0) throw exceedsSlice();
   }
 
   chargeBytes(bytes: number): void {

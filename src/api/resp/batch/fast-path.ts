@@ -1,19 +1,19 @@
 // Fast path for GET and simple SET on keys whose primary is this node. Consecutive commands are
 // served as one batch, directly from the request bytes. Hot path: bench:mix.
 
-import { lapsed, lapsedRead } from "../../driver/shard/refusals.js";
-import { announcesCommands } from "../../redis/key-events.js";
-import { wrongType } from "../../redis/types/args.js";
-import { kindOf } from "../../redis/types/collections.js";
-import { PlainCommands } from "../../resp/plain-commands.js";
-import { type ErrorReply, errorReply } from "../../resp/reply.js";
-import type { ReplyWriter } from "../../resp/reply-writer.js";
-import type { RequestParser } from "../../resp/request-parser.js";
-import type { FastPath, FastPathRoute } from "../../service/fast-path.js";
-import type { AccessGuard, Caller } from "../admission/guard.js";
-import type { RateLimiter } from "../admission/rate-limiter.js";
-import type { Client } from "./client.js";
-import { errorOf } from "./data.js";
+import { lapsed, lapsedRead } from "../../../driver/shard/refusals.js";
+import { announcesCommands } from "../../../redis/key-events.js";
+import { wrongType } from "../../../redis/types/args.js";
+import { kindOf } from "../../../redis/types/collections.js";
+import { PlainCommands } from "../../../resp/plain-commands.js";
+import { type ErrorReply, errorReply } from "../../../resp/reply.js";
+import type { ReplyWriter } from "../../../resp/reply-writer.js";
+import type { RequestParser } from "../../../resp/request-parser.js";
+import type { FastPath, FastPathRoute } from "../../../service/fast-path.js";
+import type { AccessGuard, Caller } from "../../admission/guard.js";
+import type { RateLimiter } from "../../admission/rate-limiter.js";
+import type { Client } from "../client.js";
+import { errorOf } from "../data.js";
 
 export type RespFastPathOptions = {
   readonly plain: FastPath;

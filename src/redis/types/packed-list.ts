@@ -1,0 +1,72 @@
+// A small list, read and changed in its stored encoding; see packed-collections.ts.
+// Hot path: bench:mix.
+
+import { Writer } from "../../base/binary.js";
+import type { End, List } from "./collection-access.js";
+import { decodeList } from "./collections.js";
+import { Packed } from "./packed-collections.js";
+import type { SmallList } from "./small-collections.js";
+
+const layout = { hasScore: false, hasValue: false, decode: decodeList };
+
+export class PackedList extends Packed<SmallList> implements List {
+  constructor(bytes: Uint8Array) {
+    super(bytes, layout);
+  }
+
+  from(index: number, count: number): Uint8Array[] {
+    const whole = this.forSearch();
+    if (whole !== undefined) return whole.elements.slice(index, index + count);
+    const { buffer, byteOffset } = this.bytes;
+    const element = (): Uint8Array =>
+      new Uint8Array(buffer, byteOffset + this.nameAt, this.nameEnd - this.nameAt);
+    return this.collect(index, count, element);
+  }
+
+  at(index: number): Uint8Array | undefined {
+    return index < 0 ? undefined : this.from(index, 1)[0];
+  }
+
+  push(end: End, added: readonly Uint8Array[]): void {
+    if (this.decoded !== undefined) this.decoded.push(end, added);
+    else if (end === "LEFT") this.#replace(0, 0, added.toReversed());
+    else this.#replace(this.size, 0, added);
+  }
+
+  take(end: End, count: number): Uint8Array[] {
+    const index = end === "LEFT" ? 0 : Math.max(0, this.size - count);
+    const taken = this.from(index, count);
+    this.remove(index, count);
+    return end === "LEFT" ? taken : taken.reverse();
+  }
+
+  set(index: number, value: Uint8Array): void {
+    if (this.decoded !== undefined) this.decoded.set(index, value);
+    else this.#replace(index, 1, [value]);
+  }
+
+  insert(index: number, value: Uint8Array): void {
+    if (this.decoded !== undefined) this.decoded.insert(index, value);
+    else this.#replace(index, 0, [value]);
+  }
+
+  remove(index: number, count: number): void {
+    const whole = this.forSearch();
+    const removed = Math.min(count, this.size - index);
+    if (whole !== undefined) whole.remove(index, count);
+    else if (removed > 0) this.#replace(index, removed, []);
+  }
+
+  #replace(index: number, removed: number, added: readonly Uint8Array[]): void {
+    const start = this.#skip(this.firstAt, index);
+    const writer = new Writer();
+    for (const one of added) writer.bytes(one);
+    this.splice(start, this.#skip(start, removed), writer.finishPooled(), added.length - removed);
+  }
+
+  #skip(from: number, elements: number): number {
+    let at = from;
+    for (let i = 0; i < elements; i++) at = this.visit(at);
+    return at;
+  }
+}

@@ -1,0 +1,79 @@
+// Reads complete RESP requests in place, without consuming them. Anything incomplete, unusual or
+// malformed is left to the request parser. Hot path: bench:mix.
+
+import { emptyView } from "../base/byte-ranges.js";
+import { emptyBytes } from "../base/bytes.js";
+
+const [cr, lf, star, dollar, zero] = [0x0d, 0x0a, 0x2a, 0x24, 0x30];
+const digitsMax = 4;
+const wordsMax = 512;
+
+export class Lookahead {
+  bytes: Uint8Array = emptyBytes;
+  /** The bounds of the argument that was read last. */
+  wordAt = 0;
+  wordEnd = 0;
+  /** The position after it. */
+  at = 0;
+  #view = emptyView;
+  #buffer = emptyBytes.buffer;
+  #offset = 0;
+  #limit = 0;
+  #count = 0;
+
+  open(view: DataView, at: number, limit: number): void {
+    if (view !== this.#view) {
+      this.#view = view;
+      this.#buffer = view.buffer;
+      this.#offset = view.byteOffset;
+      this.bytes = new Uint8Array(this.#buffer, this.#offset, view.byteLength);
+    }
+    this.at = at;
+    this.#limit = limit;
+  }
+
+  /** Reads up to the end of the next command's name. */
+  name(): boolean {
+    this.#count = this.#number(star);
+    return this.#count > 0 && this.#count <= wordsMax && this.#word();
+  }
+
+  /** Reads the rest of that request. The views are valid as long as the input is. */
+  words(): Uint8Array[] | undefined {
+    const words = new Array<Uint8Array>(this.#count);
+    for (let i = 0; i < words.length; i++) {
+      if (i > 0 && !this.#word()) return undefined;
+      const length = this.wordEnd - this.wordAt;
+      words[i] = new Uint8Array(this.#buffer, this.#offset + this.wordAt, length);
+    }
+    return words;
+  }
+
+  #word(): boolean {
+    const length = this.#number(dollar);
+    this.wordAt = this.at;
+    this.wordEnd = this.at + length;
+    return length >= 0 && this.#endsLine(this.wordEnd);
+  }
+
+  /** Reads a line with a type byte and a number; −1 = there is none. */
+  #number(type: number): number {
+    const { bytes } = this;
+    if (this.at >= this.#limit || bytes[this.at] !== type) return -1;
+    const first = this.at + 1;
+    const stop = Math.min(this.#limit, first + digitsMax);
+    let value = 0;
+    let at = first;
+    for (; at < stop; at++) {
+      const digit = (bytes[at] ?? 0) - zero;
+      if (digit < 0 || digit > 9) break;
+      value = 10 * value + digit;
+    }
+    return at > first && this.#endsLine(at) ? value : -1;
+  }
+
+  #endsLine(at: number): boolean {
+    this.at = at + 2;
+    return this.at <= this.#limit && this.bytes[at] === cr && this.bytes[at + 1] === lf;
+  }
+}

@@ -1,0 +1,203 @@
+// The items that an atomic operation sees inside a batch (fast-path.ts). It reads in place, and
+// may change one plain item. Anything else throws before it has had an effect, and the caller
+// repeats the operation as a step. Hot path: bench:mix.
+
+import { copyBytes } from "../base/byte-pool.js";
+import { viewOf } from "../base/byte-ranges.js";
+import { bytesEqual, emptyBytes } from "../base/bytes.js";
+import { checkTtl } from "../cache/write/request-check.js";
+import { expiresAt } from "../cache/write/ttl.js";
+import type { ShardFastPath } from "../driver/shard/fast-path.js";
+import { CacheError } from "../model/cache-error.js";
+import type { TtlChoice } from "../model/data-request.js";
+import type { Sequence, ShardTime } from "../model/ids.js";
+import type { StepItem, StepItems, StepPages, StepWrite } from "../model/step.js";
+import type { FastPath, FastPathRoute } from "./fast-path.js";
+
+const keyBytesMax = 512;
+const valueBytesMax = 16 * 1024;
+/** Shared, since capturing a stack trace costs more than the step. */
+const needsStep = new CacheError("UNIMPLEMENTED", "the operation cannot run in a batch");
+
+function decline(): never {
+  throw needsStep;
+}
+
+/** The keys that an operation may use after its first. Only a read may use several. */
+export type KeyScope = "key" | "slot" | "node";
+
+/** It is also the item under the current key, which is valid until another key is used. */
+export class BatchView implements StepItems, StepItem {
+  readonly mayDefer = true;
+  readonly hasLargeRecords = true;
+  readonly hasPages = true;
+  readonly hasWaited = false;
+  key: Uint8Array = emptyBytes;
+  value: Uint8Array = emptyBytes;
+  version = 0 as Sequence;
+  /** The primary of the current key. */
+  shard!: ShardFastPath;
+  change: "set" | "touch" | undefined = undefined;
+  readonly #batch: FastPath;
+  /** The key, followed by the new value. */
+  readonly #scratch = new Uint8Array(keyBytesMax + valueBytesMax);
+  readonly #scratchView = viewOf(this.#scratch);
+  #route!: FastPathRoute;
+  #scope: KeyScope = "key";
+  #isRead = false;
+  /** undefined = the key has not been looked up. */
+  #exists: boolean | undefined = undefined;
+  /** By the shard's clock; 0 = never. */
+  #expiry = 0 as ShardTime;
+  /** The lookups that shards have counted for this operation. */
+  #lookups: { readonly shard: ShardFastPath; readonly isHit: boolean }[] = [];
+
+  constructor(batch: FastPath) {
+    this.#batch = batch;
+  }
+
+  /** Starts an operation. False = this node cannot serve its first key in a batch. */
+  open(route: FastPathRoute, key: Uint8Array, scope: KeyScope, isRead: boolean): boolean {
+    this.#route = route;
+    this.#scope = isRead ? scope : "key";
+    this.#isRead = isRead;
+    this.change = undefined;
+    this.#lookups = [];
+    return this.#select(key);
+  }
+
+  /** Logs the change, if any, which invalidates the values that were read. False = declined. */
+  commit(): boolean {
+    if (this.change === undefined) return true;
+    const { item, now } = this.#batch;
+    const isSet = this.change === "set";
+    item.valueAt = item.keyEnd;
+    item.valueEnd = item.keyEnd + (isSet ? this.value.length : 0);
+    if (isSet) copyBytes(this.#scratch, item.valueAt, this.value);
+    return this.shard.commit(this.change, item, this.#expiry, now);
+  }
+
+  /** Removes the operation's lookups from the hit ratio. */
+  uncount(): void {
+    for (const { shard, isHit } of this.#lookups) shard.store.uncount(this.#route.id, isHit);
+  }
+
+  get namespace(): StepItems["namespace"] {
+    return this.shard.store.configOf(this.#route.id) ?? decline();
+  }
+
+  get now(): ShardTime {
+    return this.#stepTime(this.shard.replica.shardTime(this.#batch.now));
+  }
+
+  get last(): Sequence {
+    return this.shard.replica.last();
+  }
+
+  get expiresAt(): ShardTime {
+    return this.#expiry === 0 ? this.#expiry : this.#stepTime(this.#expiry);
+  }
+
+  get(key: Uint8Array): StepItem | undefined {
+    if (key !== this.key) this.#use(key);
+    this.#exists ??= this.#lookUp();
+    return this.#exists ? this : undefined;
+  }
+
+  pages(key: Uint8Array): StepPages | undefined {
+    if (!this.#isRead) decline();
+    return this.get(key) && this.shard.store.pagesOfPlain(this.#batch.item);
+  }
+
+  set(key: Uint8Array, value: Uint8Array, { ttl, tags }: StepWrite): void {
+    if (this.#isRead || tags.length > 0 || value.length > valueBytesMax) decline();
+    if (key !== this.key) this.#use(key);
+    if (ttl !== "keep") this.#expireIn(ttl);
+    else if (this.get(key) === undefined) this.#expireIn("default");
+    this.value = value;
+    this.version = 0 as Sequence;
+    this.#exists = true;
+    this.change = "set";
+  }
+
+  expire(key: Uint8Array, ttl: TtlChoice): boolean {
+    if (this.#isRead) decline();
+    if (this.get(key) === undefined) return false;
+    this.#expireIn(ttl);
+    this.change ??= "touch";
+    return true;
+  }
+
+  get bytes(): number {
+    return decline();
+  }
+
+  get frequency(): number {
+    return decline();
+  }
+
+  readonly delete = decline;
+  readonly newPages = decline;
+  readonly wait = decline;
+  readonly keys = decline;
+  readonly discard = decline;
+  readonly allowManyKeys = decline;
+  readonly allowOverLimit = decline;
+  readonly awaitCopies = decline;
+
+  #use(key: Uint8Array): void {
+    if (bytesEqual(key, this.key)) return;
+    const { slot } = this.#batch;
+    if (this.#scope === "key" || !this.#select(key)) decline();
+    if (this.#scope === "slot" && this.#batch.slot !== slot) decline();
+  }
+
+  #select(key: Uint8Array): boolean {
+    const { prefix } = this.#route;
+    const length = prefix.length + key.length;
+    if (key.length === 0 || length > keyBytesMax) return false;
+    copyBytes(this.#scratch, 0, prefix);
+    copyBytes(this.#scratch, prefix.length, key);
+    this.#batch.item.point(this.#scratchView, 0, length);
+    const shard = this.#batch.primary(this.#route, 0);
+    if (shard === undefined) return false;
+    this.shard = shard;
+    this.key = key;
+    this.#exists = undefined;
+    return true;
+  }
+
+  #lookUp(): boolean {
+    const { shard } = this;
+    const { item, result, now } = this.#batch;
+    const isServed = this.#isRead
+      ? shard.read(item, result, now, false)
+      : shard.lookUp(item, result, now, false);
+    if (!isServed) decline();
+    const { isHit } = result;
+    this.#lookups.push({ shard, isHit });
+    if (!isHit) return false;
+    if (result.length > valueBytesMax) decline();
+    this.value = result.value;
+    this.version = result.version;
+    this.#expiry = result.expiresAt;
+    return true;
+  }
+
+  #expireIn(ttl: TtlChoice): void {
+    if (checkTtl(ttl) !== undefined) decline();
+    this.#expiry = expiresAt({
+      ttl,
+      // An explicit TTL is exact.
+      jitterPct: ttl === "default" ? undefined : 0,
+      config: this.namespace.config,
+      now: this.shard.replica.shardTime(this.#batch.now),
+      hash: this.#batch.slot,
+      last: this.last,
+    });
+  }
+
+  #stepTime(time: ShardTime): ShardTime {
+    return (time - this.shard.store.behindMs(this.#batch.slot)) as ShardTime;
+  }
+}

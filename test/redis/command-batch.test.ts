@@ -1,0 +1,136 @@
+// Commands have the same replies and effects in a batch as on the general path.
+import { connect as dial } from "node:net";
+import { afterAll, afterEach, beforeAll, expect, it, vi } from "vitest";
+import { Random } from "../../src/base/random.js";
+import { connect } from "../../src/sdk/index.js";
+import { BatchView } from "../../src/service/batch-view.js";
+import { FastPath } from "../../src/service/fast-path.js";
+import { eventually } from "../eventually.js";
+import { PlainClient, type Request } from "./plain-client.js";
+import { type RedisNode, startRedisNode } from "./redis-node.js";
+
+let node: RedisNode;
+beforeAll(async () => {
+  node = await startRedisNode();
+});
+afterEach(() => void vi.restoreAllMocks());
+afterAll(() => node[Symbol.asyncDispose]());
+
+const open = (port = node.proxy) => new PlainClient(dial(port, "127.0.0.1"));
+
+it("fails operations up to the last write if the lease ends, and repeats later reads", async () => {
+  using client = open();
+  await client.call("HSET", "lapsed", "n", 0);
+  const { end } = FastPath.prototype;
+  vi.spyOn(FastPath.prototype, "end").mockImplementationOnce(function (this: FastPath) {
+    return !end.call(this);
+  });
+  const [read, write] = [
+    ["HGET", "lapsed", "n"],
+    ["HINCRBY", "lapsed", "n", 1],
+  ];
+  const replies = await client.pipeline([read, write, ["MULTI"], write, ["EXEC"], read]);
+  expect(replies.map((reply) => String(reply).split(" ")[0]).join(" ")).toBe(
+    "-CLUSTERDOWN -INDETERMINATE OK QUEUED -INDETERMINATE 2",
+  );
+});
+
+it("serves a blocked client before the next command of a batch", async () => {
+  using waiter = open();
+  using client = open();
+  const popped = waiter.call("BLPOP", "jobs", 0);
+  await eventually(async () => expect(await client.call("INFO")).toContain("blocked_clients:1"));
+  expect(
+    await client.pipeline([
+      ["RPUSH", "jobs", "a", "b", "c"],
+      ["LPOP", "jobs"],
+    ]),
+  ).toEqual([3, "b"]);
+  expect(await popped).toEqual(["jobs", "a"]);
+});
+
+it("rejects keys of several slots on the cluster port", async () => {
+  using client = open(node.cluster);
+  expect(await client.call("MGET", "{a}1", "{a}2")).toEqual([null, null]);
+  expect(await client.call("MGET", "a", "b")).toMatch(/^-CROSSSLOT/);
+});
+
+const hour = 3600;
+
+function requestsOf(random: Random): Request[] {
+  const command = (id: number): Request => {
+    const [n, ttl] = [random.between(0, 5), hour * random.between(1, 9)];
+    const [text, hash, list, ranks] = ["t", "h", "l", "z"].map((type) => type + id) as [
+      string,
+      string,
+      string,
+      string,
+    ];
+    const any = random.pick([text, hash, list, ranks]);
+    return random.pick<Request>([
+      ["SETEX", text, ttl, n],
+      ["SET", text, n, random.pick(["NX", "XX", "KEEPTTL", "GET"])],
+      ["GETEX", text, "EX", ttl],
+      ["INCR", text],
+      ["APPEND", text, n],
+      ["MGET", text, any, "t0"],
+      ["HSET", hash, n, "x".repeat(n * 150)],
+      ["HDEL", hash, n],
+      ["HGETALL", hash],
+      ["LPUSH", list, n, id],
+      ["RPOP", list, n],
+      ["ZADD", ranks, ttl, n],
+      ["ZRANGE", ranks, 0, n, "WITHSCORES"],
+      ["EXPIRE", any, ttl],
+      ["PERSIST", any],
+      ["TTL", any],
+      ["TTL", text],
+      random.pick<Request>([
+        ["HOLDFAST.SET", text, n, "TAGS", "tag"],
+        ["HOLDFAST.INVALIDATE", "tag"],
+        ["DEL", any],
+      ]),
+    ]);
+  };
+  return Array.from({ length: 1200 }, (_, at): Request[] => {
+    const first = command(random.between(0, 7));
+    if (at % 8 > 0 || first[0] === "TTL") return [first];
+    return [["MULTI"], first, ["EXPIRE", first[1] ?? "", 2 * hour], ["EXEC"]];
+  }).flat();
+}
+
+const policies: Record<string, string>[] = [
+  {},
+  { one_slot: "true" },
+  { ttl_default: "3h", ttl_max: "5h" },
+  { ttl_grace: "1m" },
+  { write_concern: "coherent" },
+  { write_concern: "insync" },
+  { max_item_bytes: "700" },
+];
+
+it.each(policies)("agrees with the general path in a namespace with %j", async (policy) => {
+  const database = 20 + policies.indexOf(policy);
+  await using sdk = await connect({ endpoints: [node.endpoint], shared: false });
+  const settings = { ...policy, redis_db: `${database}`, ttl_jitter_pct: "0" };
+  const { index } = await sdk.admin.createNamespace(`n${database}`, settings);
+  await sdk.admin.waitEffective(`n${database}`, index, { timeoutMs: 60_000 });
+  using client = open();
+  const requests = requestsOf(new Random(database));
+  const run = async () => {
+    expect(await client.pipeline([["SELECT", database], ["FLUSHDB"]])).toEqual(["OK", "OK"]);
+    const replies = [];
+    for (let at = 0; at < requests.length; at += 10) {
+      replies.push(...(await client.pipeline(requests.slice(at, at + 10))));
+    }
+    return replies.map((reply, at) => {
+      const isTime = requests[at]?.[0] === "TTL" && Number(reply) > 0;
+      return [requests[at], isTime ? Math.round(Number(reply) / hour) : reply];
+    });
+  };
+  const commit = vi.spyOn(BatchView.prototype, "commit");
+  const batched = await run();
+  expect(commit.mock.results.filter(({ value }) => value).length).toBeGreaterThan(20);
+  vi.spyOn(BatchView.prototype, "open").mockReturnValue(false);
+  expect(batched).toEqual(await run());
+});
