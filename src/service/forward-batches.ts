@@ -10,6 +10,7 @@ import {
   type DataReply,
   type DataRequest,
   dataRequest,
+  isRead,
   valueBytesOf,
   waitMsOf,
 } from "../model/data-request.js";
@@ -25,6 +26,8 @@ const batchedBytesMax = 16 * 1024;
 const requestsMax = 256;
 /** Bytes after which a batch, or a part of its response, is sent. */
 const messageBytes = 128 * 1024;
+/** Bytes of responses after which the remaining reads of a batch wait for the next turn. */
+const turnBytes = 2 * 1024 * 1024;
 
 export type ForwardBatchesOptions<Sent> = {
   /** Called once for each request that was added. */
@@ -45,6 +48,7 @@ type Batch<Sent> = {
   readonly requests: (Sent | undefined)[];
 };
 
+type Received = { readonly at: number; readonly epoch: number; readonly request: DataRequest };
 type Part = readonly { readonly at: number; readonly answer: ForwardAnswer }[];
 
 /** Whether a forward needs no deadline, trace or late response of its own. */
@@ -127,18 +131,39 @@ export class ForwardBatches<Sent> {
     reply: (part: Uint8Array) => void,
   ): void {
     const reader = new Reader(payload).at(forwardBatchesSince);
-    const requests: { readonly epoch: number; readonly request: DataRequest }[] = [];
+    const requests: Received[] = [];
     while (reader.remaining > 0) {
       if (requests.length === requestsMax) throw new DecodeError("too many requests in a batch");
-      requests.push({ epoch: reader.varint(), request: dataRequest.read(reader) });
+      requests.push({
+        at: requests.length,
+        epoch: reader.varint(),
+        request: dataRequest.read(reader),
+      });
     }
+    this.#run(requests, now, deadline, reply);
+  }
+
+  #run(
+    requests: readonly Received[],
+    now: Instant,
+    deadline: Instant,
+    reply: (part: Uint8Array) => void,
+  ): void {
+    const postponed: Received[] = [];
+    let bytes = 0;
     let part: Writer | undefined;
     let isLate = false;
     const flush = (): void => {
+      bytes += part?.length ?? 0;
       if (part !== undefined) reply(part.finishPooled());
       part = undefined;
     };
-    requests.forEach(({ epoch, request }, at) => {
+    for (const received of requests) {
+      const { at, epoch, request } = received;
+      if (bytes >= turnBytes && isRead(request)) {
+        postponed.push(received);
+        continue;
+      }
       this.#options.serve(request, { epoch, now, deadline }, (answer) => {
         // Together with others, it might exceed the size of a message.
         if (answer.ok && bytesIn(answer.reply) >= messageBytes) flush();
@@ -147,9 +172,15 @@ export class ForwardBatches<Sent> {
         forwardAnswerShape.write(part.varint(at), answer);
         if (part.length >= messageBytes) flush();
       });
-    });
+    }
     isLate = true;
     flush();
+    if (postponed.length === 0) return;
+    this.#node.timers.soon(() => {
+      const later = this.#node.clock.now();
+      // After the deadline, the sender has given up on this call.
+      if (later < deadline) this.#run(postponed, later, deadline, reply);
+    });
   }
 }
 

@@ -13,7 +13,7 @@ import { ForwardBatches } from "../../src/service/forward-batches.js";
 const [sender, primary] = [nodeId("n1"), nodeId("n2")];
 
 /** Two nodes. The primary responds to a key with its name, unless that begins with "wait". */
-function pair() {
+function pair(padding = "") {
   const clock = { now: () => instant(0), wall: () => 0 };
   const turns: (() => void)[] = [];
   const messages: string[] = [];
@@ -36,7 +36,7 @@ function pair() {
       },
       serve: (request, { epoch }, respond) => {
         const key = request.kind === "get" ? fromUtf8(request.key) : "";
-        const error = new CacheError("NOT_FOUND", `${key} at ${epoch}`);
+        const error = new CacheError("NOT_FOUND", `${key} at ${epoch}${padding}`);
         const finish = () => respond({ ok: false, error, shard: undefined });
         if (key.startsWith("wait")) waiting.set(key, finish);
         else finish();
@@ -54,7 +54,7 @@ function pair() {
     while (turns.length > 0) turns.shift()?.();
     return outcomes.splice(0);
   };
-  return { add, settle, messages, waiting, calls: near.calls };
+  return { turns, add, settle, messages, waiting, calls: near.calls };
 }
 
 describe("a batch of forwards", () => {
@@ -65,6 +65,16 @@ describe("a batch of forwards", () => {
     expect(settle()).toEqual(keys.map((key, at) => `${key}: ${key} at ${at}`));
     expect(messages).toEqual(["call", "call", "answer", "answer"]);
     expect(calls.isAwaited).toBe(false);
+  });
+
+  it("serves reads with large responses over several turns", () => {
+    const { add, settle, messages, turns } = pair("x".repeat(1024 * 1024));
+    for (let at = 0; at < 5; at++) add(`k${at}`);
+    while (!messages.includes("answer")) turns.shift()?.();
+    expect(messages).toEqual(["call", "answer", "answer"]);
+    expect(settle().map((one) => one.slice(0, 6))).toEqual(
+      [0, 1, 2, 3, 4].map((at) => `k${at}: k${at}`),
+    );
   });
 
   it("is not held up by requests that wait, and only those time out", () => {

@@ -112,12 +112,13 @@ export class Connection implements Client, Holder {
   readonly isBrief: boolean;
   readonly isImporter: boolean;
   readonly #isOrdered: boolean;
+  readonly #isVisitor: boolean;
   readonly #options: SharedParts;
   readonly #socket: Wire;
   #bound: RateLimiter | undefined;
   readonly #parser = new RequestParser();
   #followed: Followed | undefined;
-  readonly #due = new RepliesDue();
+  readonly #due = new RepliesDue(() => this.#wake());
   /** Made for the first command on items that has no quick answer. */
   #runs: ItemRuns | undefined;
   #scripts: ScriptPipeline | undefined;
@@ -165,6 +166,7 @@ export class Connection implements Client, Holder {
     this.namespace = visitor?.namespace ?? services.databases.namespaceOf(0) ?? "";
     this.isImporter = visitor?.isImporter ?? false;
     this.#isOrdered = visitor?.isUnordered !== true;
+    this.#isVisitor = visitor !== undefined;
     this.isBrief = visitor?.isBrief ?? false;
     this.caller = visitor?.caller ?? callerOn(socket, guard);
     this.#firstCaller = this.caller;
@@ -662,7 +664,9 @@ export class Connection implements Client, Holder {
   /** Sends all replies up to the first one that is not there yet. */
   #send(): void {
     const { writer, memory } = this.#options;
-    this.#due.write(writer);
+    // A connection that is ending must not wait for its client to read.
+    const isWhole = this.#isVisitor || this.#isEnding;
+    this.#due.write(writer, isWhole ? "all" : this.#isFull ? "none" : "part");
     writer.version = this.version;
     const socket = this.#socket;
     if (socket.destroyed) {

@@ -1,7 +1,6 @@
 // Routes Redis data commands: finds the slots of their keys, sends atomic operations (steps) to the
 // shards' primaries, and merges the replies when the keys span several slots.
 
-import { setImmediate as nextTurn } from "node:timers/promises";
 import { emptyBytes } from "../../base/bytes.js";
 import { after } from "../../base/time.js";
 import { plainFootprint } from "../../cache/footprint.js";
@@ -43,13 +42,21 @@ import type { Caller, RequestQueue } from "../../service/request-context.js";
 import { readUnusedDatabase, type UnusedDatabaseParts } from "./database/unused-database.js";
 import type { Databases } from "./databases.js";
 import { readLong } from "./long-reads.js";
-import { allOf, andThen, type MaybeAsync } from "./maybe-async.js";
+import { andThen, type MaybeAsync } from "./maybe-async.js";
 import type { Facts, NamespaceFacts } from "./namespace-facts.js";
 import type { Published } from "./peers.js";
 import type { Notifications } from "./push/notifications.js";
 import { knowsOwnChanges, type Tracker, type Tracking } from "./push/tracking.js";
 import { relayStep } from "./relayed-steps.js";
-import { commandsOfShare, encodedBytes, joinShares, type Share, sharesOf } from "./spread.js";
+import { forSlots } from "./slot-rounds.js";
+import {
+  commandsOfShare,
+  encodedBytes,
+  hasValues,
+  joinShares,
+  type Share,
+  sharesOf,
+} from "./spread.js";
 
 /** The parts of a client that matter here. */
 export type DataClient = {
@@ -149,8 +156,6 @@ const versionNeeded = 2;
 const partsSince = 3;
 /** Bytes of a step below cluster version 4, where it must fit into one message to another node. */
 const callBytesMax = limits.messageBytesMax - 128 * 1024;
-/** Slots that one request asks in one turn. */
-export const slotsAtOnce = 256;
 
 export class Data {
   readonly options: DataOptions;
@@ -526,36 +531,22 @@ function spread(
     excess ??= errorOf(tooLong(limits.respSpreadReplyBytesMax));
     return excess;
   };
+  let sentBytes = 0;
+  const run = (share: Share): MaybeAsync<StepAnswer> => {
+    if (excess !== undefined) return excess;
+    if (command.spread === "ok")
+      for (const at of share.indexes) sentBytes += words[at + 1]?.length ?? 0;
+    return andThen(send(share.key, commandsOf(commandsOfShare(command, words, share))), bounded);
+  };
   const answers = forSlots(
     shares,
-    (share) =>
-      excess ??
-      andThen(send(share.key, commandsOf(commandsOfShare(command, words, share))), bounded),
+    run,
+    hasValues(command) ? { bytes: () => bytes + sentBytes, isRead: !command.writes } : undefined,
   );
   return andThen(answers, (all) => {
     const replies = all.map((answer) => ("kind" in answer ? [answer] : answer.replies));
     return joinShares(command, shares, replies);
   });
-}
-
-/** Runs steps on different slots concurrently. With many, other clients are served in between. */
-export function forSlots<S, T>(
-  slots: readonly S[],
-  run: (slot: S) => MaybeAsync<T>,
-): MaybeAsync<T[]> {
-  return slots.length <= slotsAtOnce ? allOf(slots.map(run)) : forManySlots(slots, run);
-}
-
-async function forManySlots<S, T>(
-  slots: readonly S[],
-  run: (slot: S) => MaybeAsync<T>,
-): Promise<T[]> {
-  const results: T[] = [];
-  for (let from = 0; from < slots.length; from += slotsAtOnce) {
-    if (from > 0) await nextTurn();
-    results.push(...(await allOf(slots.slice(from, from + slotsAtOnce).map(run))));
-  }
-  return results;
 }
 
 /** The reply of a step that has one command or script. */

@@ -11,7 +11,7 @@ import type { Reply } from "../../resp/reply.js";
 import { failureReply } from "./admission.js";
 import { BusySlots } from "./busy-slots.js";
 import type { Client, Command } from "./client.js";
-import { commandsOf, type StepAnswer, slotsAtOnce } from "./data.js";
+import { commandsOf, type StepAnswer } from "./data.js";
 import { andThen, type MaybeAsync } from "./maybe-async.js";
 import type { Facts } from "./namespace-facts.js";
 import { plainReply, plainRequest } from "./plain.js";
@@ -27,6 +27,8 @@ import {
   refusalsOfOne,
   runInOrder,
 } from "./slot-pipeline.js";
+import { slotsAtOnce } from "./slot-rounds.js";
+import { hasValues } from "./spread.js";
 
 /** The replies of the connection. */
 export type Replies = {
@@ -278,7 +280,9 @@ export class ItemRuns {
     }
     // A request of many slots takes several turns, even if all of them are here, and so does the
     // first one of a database, one that the old server of an import answers, and a read in parts.
-    const isLong = slots.length > slotsAtOnce || facts.isUnused || facts.isRelayed;
+    const hasRounds =
+      slots.length > slotsAtOnce || (hasValues(command) && onlySlot(slots) === undefined);
+    const isLong = hasRounds || facts.isUnused || facts.isRelayed;
     const isApplied =
       wasHere && !isLong && command.isLong !== true && this.#isApplied(slots, before);
     this.#awaitReply(reply, command, isApplied ? [] : slots, due, ended);

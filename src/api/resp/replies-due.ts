@@ -4,6 +4,7 @@
 import type { Reply } from "../../resp/reply.js";
 import type { ReplyWriter, RespVersion } from "../../resp/reply-writer.js";
 import type { Call } from "./command-stats.js";
+import { encodedBytes } from "./spread.js";
 
 /** A reply that is due. Without one, its request is still running. */
 export type Due = {
@@ -18,9 +19,24 @@ export type Due = {
   call: Call | undefined;
 };
 
+/** A longer reply is written in parts of about this size, one in each turn. */
+const partBytes = 2 * 1024 * 1024;
+
+/** How much of a long reply to write. */
+type Portion = "all" | "part" | "none";
+
 export class RepliesDue {
   #all: Due[] = [];
   #bytes = 0;
+  /** The rest of the first reply, once a part of it has been written. */
+  #rest: Generator<undefined> | undefined;
+  #isYielding = false;
+  readonly #wake: () => void;
+
+  /** @param wake called when the next part of a long reply may be written */
+  constructor(wake: () => void) {
+    this.#wake = wake;
+  }
 
   get length(): number {
     return this.#all.length;
@@ -63,13 +79,14 @@ export class RepliesDue {
   }
 
   /** Writes all replies up to the first one that is not there yet. */
-  write(writer: ReplyWriter): void {
+  write(writer: ReplyWriter, portion: Portion): void {
     if (this.#all.length === 0) return;
     let written = 0;
     for (const { reply, bytes, isUnwanted, version } of this.#all) {
       if (reply === undefined) break;
       writer.version = version;
-      if (!isUnwanted) writer.reply(reply);
+      if (!isUnwanted && bytes <= partBytes) writer.reply(reply);
+      else if (!isUnwanted && !this.#writeLong(writer, reply, portion)) break;
       this.#bytes -= bytes;
       written++;
     }
@@ -77,9 +94,42 @@ export class RepliesDue {
     else if (written > 0) this.#all.splice(0, written);
   }
 
+  /** Returns whether the reply is complete. */
+  #writeLong(writer: ReplyWriter, reply: Reply, portion: Portion): boolean {
+    if (portion === "none" || (portion === "part" && this.#isYielding)) return false;
+    this.#rest ??= writeInParts(writer, reply);
+    while (this.#rest.next().done !== true) {
+      if (portion === "all") continue;
+      this.#isYielding = true;
+      setImmediate(() => {
+        this.#isYielding = false;
+        this.#wake();
+      });
+      return false;
+    }
+    this.#rest = undefined;
+    return true;
+  }
+
   clear(): void {
+    this.#rest = undefined;
     this.#all = [];
     this.#bytes = 0;
+  }
+}
+
+/** Yields whenever the writer holds a full part. */
+function* writeInParts(writer: ReplyWriter, reply: Reply): Generator<undefined> {
+  if (isList(reply)) {
+    writer.arrayHeader(reply.length);
+    for (const item of reply) yield* writeInParts(writer, item);
+    return;
+  }
+  const bytes = encodedBytes(reply);
+  if (bytes.length === 0) writer.reply(reply);
+  for (let at = 0; at < bytes.length; at += partBytes) {
+    if (writer.length >= partBytes) yield;
+    writer.reply({ kind: "encoded", bytes: bytes.subarray(at, at + partBytes) });
   }
 }
 

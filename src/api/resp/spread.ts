@@ -45,6 +45,11 @@ export function commandsOfShare(command: ItemCommand, words: Args, { indexes }: 
   return [all];
 }
 
+/** Whether its request or reply has a value for each key, and so may be large. */
+export function hasValues({ spread }: ItemCommand): boolean {
+  return spread === "list" || spread === "ok";
+}
+
 const minus = 0x2d;
 const listHead = "*1\r\n".length;
 

@@ -13,7 +13,6 @@ import { isScript } from "./commands/scripting.js";
 import {
   commandsOf,
   errorOf,
-  forSlots,
   type Rejection,
   type StepAnswer,
   type StepHow,
@@ -22,6 +21,7 @@ import {
 import type { Database } from "./databases.js";
 import { andThen, inSequence, type MaybeAsync, withCleanup } from "./maybe-async.js";
 import { denialOf } from "./permissions.js";
+import { forSlots } from "./slot-rounds.js";
 import {
   isIndependent,
   type Piece,

@@ -1,0 +1,43 @@
+// Runs the steps of a request on many slots in rounds, and serves other clients in between. The
+// steps of one round run concurrently.
+
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { allOf, type MaybeAsync } from "./maybe-async.js";
+
+/** The most slots of a round. */
+export const slotsAtOnce = 256;
+/** The size of values on other nodes is unknown until some have arrived. */
+const firstReadsMax = 64;
+const roundBytes = 2 * 1024 * 1024;
+
+/** The values that a request transfers. */
+type Values = {
+  /** Their total size so far. */
+  readonly bytes: () => number;
+  readonly isRead: boolean;
+};
+const noValues: Values = { bytes: () => 0, isRead: false };
+
+export function forSlots<S, T>(
+  slots: readonly S[],
+  run: (slot: S) => MaybeAsync<T>,
+  { bytes, isRead }: Values = noValues,
+): MaybeAsync<T[]> {
+  const results: MaybeAsync<T>[] = [];
+  const round = (count: number): MaybeAsync<T[]> => {
+    const from = results.length;
+    const end = Math.min(slots.length, from + count);
+    const before = bytes();
+    while (results.length < end && bytes() - before < roundBytes) {
+      results.push(run(slots[results.length] as S));
+    }
+    if (results.length === slots.length) return allOf(results);
+    return Promise.all(results.slice(from)).then(async ({ length }) => {
+      await nextTurn();
+      // Remote values arrive over several turns, so more of them may be in flight.
+      const fitting = Math.ceil((4 * roundBytes * length) / (bytes() - before));
+      return round(Math.min(slotsAtOnce, fitting));
+    });
+  };
+  return round(isRead ? firstReadsMax : slotsAtOnce);
+}
