@@ -30,6 +30,18 @@ const rows: Readonly<Record<string, Row>> = {
     "a name that arrives during its own delivery is sent again",
   ],
   "link-drops-failed": ["link-retries", dropped, "link-partition", "a failed request is repeated"],
+  "link-drops-rejected": [
+    "link-keeps-rejected",
+    dropped,
+    "link-rejected",
+    "a rejected request is repeated",
+  ],
+  "link-confirms-rejected": [
+    "link-rejected-is-missing",
+    dropped,
+    "link-rejected",
+    "a position does not confirm a rejected namespace",
+  ],
   "link-confirms-early": [
     "link-confirms-after-receipt",
     dropped,

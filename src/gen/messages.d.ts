@@ -14538,7 +14538,7 @@ export namespace cache {
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
 
-            /** The target has confirmed all events up to these positions. */
+            /** The target has confirmed all events up to these positions, except in `rejected`. */
             delivered: cache.v1.ShardPosition[];
 
             /** As in ListLinksResponse. */
@@ -14549,6 +14549,9 @@ export namespace cache {
 
             /** LinkReport error. */
             error: string;
+
+            /** Namespaces with invalidations that the target has rejected, and not confirmed since. */
+            rejected: string[];
 
             /**
              * Creates a new LinkReport instance using the specified properties.
@@ -14582,7 +14585,7 @@ export namespace cache {
             /** Properties of a LinkReport. */
             interface $Properties {
 
-                /** The target has confirmed all events up to these positions. */
+                /** The target has confirmed all events up to these positions, except in `rejected`. */
                 delivered?: (cache.v1.ShardPosition.$Properties[]|null)|undefined;
 
                 /** As in ListLinksResponse. */
@@ -14593,6 +14596,9 @@ export namespace cache {
 
                 /** LinkReport error */
                 error?: (string|null)|undefined;
+
+                /** Namespaces with invalidations that the target has rejected, and not confirmed since. */
+                rejected?: (string[]|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -21208,6 +21208,7 @@ export const cache = $root.cache = (() => {
 
             const LinkReport = function (properties) {
                 this.delivered = [];
+                this.rejected = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -21218,6 +21219,7 @@ export const cache = $root.cache = (() => {
             LinkReport.prototype.lagMs = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             LinkReport.prototype.pending = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             LinkReport.prototype.error = "";
+            LinkReport.prototype.rejected = $util.emptyArray;
 
             LinkReport.create = function(properties) {
                 return new LinkReport(properties);
@@ -21239,6 +21241,9 @@ export const cache = $root.cache = (() => {
                     writer.uint32(24).uint64(message.pending);
                 if (message.error != null && $Object.hasOwnProperty.call(message, "error") && message.error !== "")
                     writer.uint32(34).string(message.error);
+                if (message.rejected != null && message.rejected.length)
+                    for (let i = 0; i < message.rejected.length; ++i)
+                        writer.uint32(42).string(message.rejected[i]);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -21305,6 +21310,14 @@ export const cache = $root.cache = (() => {
                                 message.error = value;
                             else
                                 delete message.error;
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.rejected && message.rejected.length))
+                                message.rejected = [];
+                            message.rejected.push(reader.stringVerify());
                             continue;
                         }
                     }

@@ -4,8 +4,9 @@
 import { byteText } from "../base/bytes.js";
 import { type Instant, instant, never } from "../base/time.js";
 import { Lane, type LaneOptions, type LaneTask } from "../changes/link/lane.js";
-import type { Names } from "../changes/link/name-set.js";
+import type { Batch, Names } from "../changes/link/name-set.js";
 import type { LogPosition } from "../changes/log-position.js";
+import { CacheError, type ErrorCode } from "../model/cache-error.js";
 import type { ShardId } from "../model/ids.js";
 import type { SlotRange } from "../model/shard-map.js";
 import {
@@ -59,10 +60,15 @@ type Checkpoint = { ticket: number; readonly positions: Map<ShardId, Position> }
 /** With this many checkpoints waiting, later ones join the last. */
 const checkpointsMax = 1024;
 
+/** Errors that last until an operator acts, and may concern only one namespace. */
+const rejectionCodes: readonly ErrorCode[] = ["CONFLICT", "PERMISSION_DENIED", "INVALID_ARGUMENT"];
+
 export class Link {
   readonly name: string;
   readonly #ports: LinkPorts;
   readonly #lane: Lane;
+  /** Retries what the target has rejected, so that it does not hold up other namespaces. */
+  readonly #rejected: Lane;
   readonly #feed: InvalidationFeed;
   readonly #delivered: ShardPositions;
   readonly #checkpoints: Checkpoint[] = [];
@@ -78,6 +84,7 @@ export class Link {
     this.name = name;
     this.#ports = ports;
     this.#lane = new Lane(options);
+    this.#rejected = new Lane({ replicas: 0, isSelf: false, bytesMax: options.bytesMax });
     this.#lastSaved = saved;
     this.#delivered = new ShardPositions(source.map, {});
     this.#feed = new InvalidationFeed({
@@ -97,8 +104,7 @@ export class Link {
 
   get state(): LinkState {
     const [error] = this.#errors.values();
-    const lagMs = Math.ceil(this.#lane.lagMs(this.#now()));
-    return { following: this.#feed.following, lagMs, pending: this.#lane.size, error };
+    return { following: this.#feed.following, error, ...this.#backlog() };
   }
 
   /** Call it at the start and after every change of the source's map. */
@@ -117,7 +123,7 @@ export class Link {
     const read = this.#feed.positions;
     if (read.isAheadOfMap) return this.#lastSaved;
     // ⚑ link-saves-backlog
-    const backlog = this.#lane.unconfirmed();
+    const backlog = [...this.#lane.unconfirmed(), ...this.#rejected.unconfirmed()];
     this.#lastSaved = { read: read.saved(), backlog };
     return this.#lastSaved;
   }
@@ -126,6 +132,12 @@ export class Link {
     this.#isClosed = true;
     this.#timer?.cancel();
     this.#feed.close();
+  }
+
+  #backlog(): Pick<LinkState, "lagMs" | "pending"> {
+    const now = this.#now();
+    const lagMs = Math.ceil(Math.max(this.#lane.lagMs(now), this.#rejected.lagMs(now)));
+    return { lagMs, pending: this.#lane.size + this.#rejected.size };
   }
 
   #now(): Instant {
@@ -166,8 +178,21 @@ export class Link {
   #work(): void {
     if (this.#isClosed) return;
     for (const task of this.#lane.ready(this.#now())) this.#start(task);
+    for (const task of this.#rejected.ready(this.#now())) {
+      if (task.kind === "send") this.#retry(task.batch);
+    }
     this.#confirm();
     this.#wake(this.#lane.wakeAt);
+    this.#wake(this.#rejected.wakeAt);
+  }
+
+  #retry(batch: Batch): void {
+    this.#ports.invalidate(batch, (error) => {
+      this.#rejected.sent(batch, error === undefined, this.#now());
+      if (error !== undefined) this.#errors.set("rejected", error.message);
+      else if (this.#rejected.size === 0) this.#errors.delete("rejected");
+      this.#work();
+    });
   }
 
   #start(task: LaneTask): void {
@@ -184,7 +209,14 @@ export class Link {
     };
     if (task.kind === "send") {
       const done = finish<true>((isConfirmed, now) => lane.sent(task.batch, !!isConfirmed, now));
-      this.#ports.invalidate(task.batch, (error) => done(error ?? true));
+      this.#ports.invalidate(task.batch, (error) => {
+        if (error instanceof CacheError && rejectionCodes.includes(error.code)) {
+          // ⚑ link-keeps-rejected
+          this.#rejected.add(task.batch, task.batch.oldest.at);
+          this.#errors.set("rejected", error.message);
+          done(true);
+        } else done(error ?? true);
+      });
     } else if (task.kind === "position") {
       this.#ports.position(finish<LogPosition>((at, now) => lane.positioned(at, now)));
     } else {
@@ -210,13 +242,12 @@ export class Link {
   /** Tells each primary about those of the shards that it serves. */
   #report(shards: readonly NearShard[]): void {
     const [error = ""] = this.#errors.values();
-    const lagMs = Math.ceil(this.#lane.lagMs(this.#now()));
-    const pending = this.#lane.size;
+    const state = { error, rejected: this.#rejected.namespaces, ...this.#backlog() };
     this.#feed.send((follows) => {
       const delivered = shards
         .filter(({ id }) => follows(id))
         .map(({ id, epoch, sequence }) => ({ shard: id, epoch, sequence }));
-      return delivered.length === 0 ? undefined : { report: { delivered, lagMs, pending, error } };
+      return delivered.length === 0 ? undefined : { report: { delivered, ...state } };
     });
   }
 }

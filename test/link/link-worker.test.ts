@@ -34,13 +34,19 @@ async function untilIdle(one: LinkWorker): Promise<void> {
   });
 }
 
+/** Also makes sure that the worker knows the target's latest namespaces. */
+async function restartWorker(): Promise<void> {
+  await worker.close();
+  worker = await LinkWorker.start(options, quiet);
+}
+
 beforeAll(async () => {
   redisPort = await freePort();
   const source = await startOneNode({ flags: { "redis-proxy": `127.0.0.1:${redisPort}` } });
   const target = await startOneNode();
   nodes = [source, target];
-  eu = await connect({ endpoints: [source.address] });
-  us = await connect({ endpoints: [target.address] });
+  eu = await connect({ endpoints: [source.address], timeoutMs: 20_000 });
+  us = await connect({ endpoints: [target.address], timeoutMs: 20_000 });
   await us.admin.createNamespace("shifts-the-ids", { max_bytes: "1mb" });
   for (const { admin } of [eu, us]) {
     await eventually(async () => expect((await admin.cluster()).version).toBeGreaterThan(3));
@@ -176,6 +182,7 @@ it("never invalidates a namespace that holds the only copy in the target", async
   await eu.admin.createNamespace("carts", { link: "deletes", ttl_max: "1h", max_bytes: "1mb" });
   await us.admin.createNamespace("carts", { eviction: "none", max_bytes: "1mb" });
   await itemsOf(us, "carts").set("k", "v");
+  await restartWorker();
   await itemsOf(eu, "carts").delete("k");
   await eventually(async () => {
     expect((await eu.admin.links())[0]?.error).toContain("carts has eviction=none");
@@ -183,6 +190,26 @@ it("never invalidates a namespace that holds the only copy in the target", async
   expect(await itemsOf(us, "carts").get("k")).toBe("v");
   await us.admin.deleteNamespace("carts");
   await untilIdle(worker);
+});
+
+it("confirms other namespaces while the target rejects one, and delivers that one later", async () => {
+  await eu.admin.createNamespace("drafts", { link: "deletes", ttl_max: "1h", max_bytes: "1mb" });
+  await us.admin.createNamespace("drafts", { eviction: "none", max_bytes: "1mb" });
+  const [items, remote] = [itemsOf(eu, "drafts"), itemsOf(us, "drafts")];
+  await remote.set("k", "old");
+  await restartWorker();
+  const waiting = items.invalidateKeys(["k"], { wait: "all", timeoutMs: 1500 });
+  await expect(waiting).rejects.toMatchObject({ outcome: "indeterminate" });
+  await items.delete("k");
+  await itemsOf(eu, "deletes").invalidateTags(["unused"], { wait: "all" });
+  expect(worker.status()).toMatchObject([{ error: expect.stringContaining("drafts has") }]);
+  expect(await remote.get("k")).toBe("old");
+
+  await restartWorker();
+  await us.admin.setNamespace("drafts", { eviction: "lru" });
+  await items.invalidateTags(["unused"], { wait: "all" });
+  expect(await remote.get("k")).toBeUndefined();
+  expect(worker.status()).toMatchObject([{ error: undefined }]);
 });
 
 it("refuses settings and merges that would endanger other regions", async () => {

@@ -69,6 +69,20 @@ const scripts: readonly Directed[] = [
     },
   },
   {
+    name: "link-rejected",
+    rule: "§20 a rejected invalidation is not confirmed, and is retried even after a restart",
+    script(stage) {
+      const { links, source, key, worker } = pair(stage);
+      worker.isRejected = true;
+      stage.demand(!links.changed(source, key, everywhere), "I22", "a rejection was confirmed");
+      worker.stop("graceful");
+      worker.start();
+      stage.runFor(1000);
+      worker.isRejected = false;
+      links.finish({ allowsGaps: false });
+    },
+  },
+  {
     name: "link-partition",
     rule: "§20 a partition delays only its own link, and survives worker restarts and a full set",
     script(stage) {

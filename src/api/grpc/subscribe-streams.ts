@@ -23,6 +23,8 @@ const { SubscribeRequest, SubscribeResponse } = cache.v1;
 const filtersMax = 64;
 /** Characters kept of a link worker's error message. */
 const errorMax = 500;
+/** Bounds the namespace names that a node retains from one link report. */
+const rejectedTextMax = 16_384;
 const asIs = (bytes: Buffer): Buffer => bytes;
 const path = "/cache.v1.InvalidationService/Subscribe";
 
@@ -164,9 +166,12 @@ function take(subscribed: Subscribed, request: cache.v1.SubscribeRequest): void 
   if (positions.length > 0) subscribed.follow(positions.map(positionOf), following);
   if (reached !== 0) subscribed.reached(reached);
   if (report) {
-    const { delivered, lagMs, pending, error } = new cache.v1.LinkReport(report);
+    const { delivered, rejected, lagMs, pending, error } = new cache.v1.LinkReport(report);
     const positions = delivered.map((one) => positionOf(new cache.v1.ShardPosition(one)));
-    subscribed.report({ delivered: positions, lagMs, pending, error: error.slice(0, errorMax) });
+    // A truncated list would confirm too much, so an oversized one confirms nothing.
+    const fits = rejected.join().length <= rejectedTextMax;
+    const progress = fits ? { delivered: positions, rejected } : { delivered: [], rejected: [] };
+    subscribed.report({ lagMs, pending, error: error.slice(0, errorMax), ...progress });
   }
   if (probe !== 0) subscribed.probe(probe);
 }

@@ -81,6 +81,12 @@ export class Lane {
     return this.#sets().reduce((sum, { size }) => sum + size, this.#namesInFlight);
   }
 
+  /** The namespaces that have unconfirmed invalidations. */
+  get namespaces(): string[] {
+    const sent = Array.from(this.#inFlight, ({ namespace }) => namespace);
+    return [...new Set([...sent, ...this.#sets().flatMap((set) => set.namespaces)])];
+  }
+
   /** Everything that is unconfirmed, for a successor to {@link add}. */
   unconfirmed(): Names[] {
     return [...this.#inFlight, ...this.#sets().flatMap((set) => set.batches())];

@@ -47,6 +47,10 @@ export class NameSet {
     return size;
   }
 
+  get namespaces(): string[] {
+    return Array.from(this.#groups.values(), ({ namespace }) => namespace);
+  }
+
   get oldest(): Oldest | undefined {
     let oldest: Oldest | undefined;
     for (const group of this.#groups.values()) oldest = older(oldest, group.oldest);

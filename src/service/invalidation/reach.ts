@@ -87,6 +87,7 @@ class Observation {
   readonly isAwaited: boolean;
   readonly #node: DataNode;
   readonly #links: LinkProgress;
+  readonly #namespace: string;
   readonly #began: Instant;
   readonly #shards: readonly ObservedShard[];
   /** Whether all copies count, also those that are cut off. */
@@ -103,6 +104,7 @@ class Observation {
     this.isAwaited = question.isAwaited;
     this.#node = node;
     this.#links = links;
+    this.#namespace = question.namespace ?? "";
     this.#began = node.clock.now();
     this.#end = end;
     const isAllMeant = question.region === undefined || isShutOut(node, question.region);
@@ -146,7 +148,9 @@ class Observation {
 
   #openLinks({ driver, sequence, links }: ObservedShard): number {
     for (const link of links) {
-      if (this.#links.hasDelivered(link.name, driver, sequence)) link.ms ??= this.#elapsed();
+      if (this.#links.hasDelivered(link.name, this.#namespace, driver, sequence)) {
+        link.ms ??= this.#elapsed();
+      }
     }
     return links.filter(({ ms }) => ms === undefined).length;
   }

@@ -13,6 +13,8 @@ import { isInHistory, type LinkPosition } from "./link-news.js";
 export type LinkReport = {
   /** The target has confirmed every invalidation up to these positions. */
   readonly delivered: readonly (LinkPosition & { readonly shard: ShardId })[];
+  /** The namespaces for which `delivered` does not hold. */
+  readonly rejected: readonly string[];
   /** The age of the oldest invalidation that the target has not confirmed. */
   readonly lagMs: number;
   readonly pending: number;
@@ -31,7 +33,7 @@ export type LinkStatus = ValueOf<typeof linkStatus>;
 const statusMessage = message(list(linkStatus));
 
 type Link = {
-  readonly delivered: Map<ShardId, LinkPosition>;
+  readonly delivered: Map<ShardId, LinkPosition & Pick<LinkReport, "rejected">>;
   report: LinkReport | undefined;
   /** The time of the last report, or when this node began to expect one. */
   heardAt: Instant;
@@ -63,15 +65,18 @@ export class LinkProgress {
     if (link === undefined) return;
     link.report = report;
     link.heardAt = this.#node.clock.now();
-    for (const position of report.delivered) link.delivered.set(position.shard, position);
+    const { delivered, rejected } = report;
+    for (const position of delivered) link.delivered.set(position.shard, { rejected, ...position });
     this.#onReport();
   }
 
-  /** Whether the link's target has confirmed the shard's invalidations up to a sequence. */
-  hasDelivered(name: string, driver: ShardDriver, sequence: Sequence): boolean {
+  /** Whether the link's target has confirmed a namespace's invalidations up to a sequence. */
+  hasDelivered(name: string, namespace: string, driver: ShardDriver, sequence: Sequence): boolean {
     const position = this.#links.get(name)?.delivered.get(driver.shard);
     // ⚑ link-absent-is-missing
     if (position === undefined) return false;
+    // ⚑ link-rejected-is-missing
+    if (position.rejected.includes(namespace)) return false;
     return position.sequence >= sequence && isInHistory(driver, position);
   }
 

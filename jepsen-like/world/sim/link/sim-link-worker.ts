@@ -3,6 +3,7 @@
 
 import type { Names } from "../../../../src/changes/link/name-set.js";
 import { Link, type LinkPorts, type SavedLink } from "../../../../src/link/link.js";
+import { CacheError } from "../../../../src/model/cache-error.js";
 import { selfLink } from "../../../../src/model/settings.js";
 import { NodeHealth } from "../../../../src/sdk/call/node-health.js";
 import { Router } from "../../../../src/sdk/map/router.js";
@@ -27,6 +28,8 @@ export class SimLinkWorker {
   /** Gaps after a saved position. */
   gaps = 0;
   requests = 0;
+  /** Whether the targets reject its invalidations. */
+  isRejected = false;
 
   constructor(world: LinkedWorld, region: LinkedRegion, bytesMax: number | undefined) {
     this.#world = world;
@@ -141,6 +144,10 @@ export class SimLinkWorker {
 
   #deliver(target: LinkedRegion, sent: Names, reply: (error: Error | undefined) => void): void {
     const { namespace, kind, names, soft } = sent;
+    if (this.isRejected) {
+      reply(new CacheError("PERMISSION_DENIED", `no role on ${namespace}`));
+      return;
+    }
     const keys = kind === "keys" ? names.map((name) => Buffer.from(name, "latin1")) : [];
     const tags = kind === "tags" ? names : [];
     const what = { namespace, keys, tags, wholeNamespace: kind === "whole", soft, local: true };
