@@ -15,10 +15,16 @@ import { countCheck, demand, Violation } from "./violation.js";
 export type Loss = Pick<LossRecord, "shard" | "toEpoch" | "keptThrough"> & {
   /** The shard's slots then. Without them, ids never change their slots. */
   readonly slots?: SlotRange | undefined;
+  /** Namespaces that lost nothing. */
+  readonly kept?: readonly string[];
 };
 
 /** Whether a loss is one of the shard that had an operation's key. */
-export function isLossOf({ shard, slots }: Loss, { key, answer }: Operation): boolean {
+export function isLossOf(
+  { shard, slots, kept }: Loss,
+  { namespace, key, answer }: Operation,
+): boolean {
+  if (kept?.includes(namespace)) return false;
   if (slots === undefined) return shard === answer?.shard;
   const slot = slotOf(utf8(key));
   return slots.lo <= slot && slot <= slots.hi;

@@ -180,7 +180,7 @@ export class RedisLoad {
   ): void {
     const slot = slotOf(utf8(tag));
     // A shard that starts empty may forget anything, so its clients go on with new keys.
-    const generation = this.#cluster.coldStartsOf(slot).length;
+    const generation = this.#cluster.coldStartsOf(slot, redisNamespace.name).length;
     const group = `{${tag}}${generation}:`;
     const f = actions[0]?.f;
     const more = {
@@ -227,7 +227,10 @@ export class RedisLoad {
         history.push({ operation, invokedAt, endedAt: Number.POSITIVE_INFINITY });
     };
     const reply = attempt.kind === "reply" ? attempt.reply : undefined;
-    if (reply?.kind !== "step" || this.#cluster.coldStartsOf(slot).length > generation) {
+    if (
+      reply?.kind !== "step" ||
+      this.#cluster.coldStartsOf(slot, redisNamespace.name).length > generation
+    ) {
       const isRejected = attempt.kind === "error" && attempt.error.code === "INVALID_ARGUMENT";
       demand(
         !isRejected || actions.some(({ f }) => f === "rejected"),

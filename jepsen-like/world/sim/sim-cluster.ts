@@ -500,7 +500,7 @@ export class SimCluster {
     const kept = [...copy.store.namespaces()].filter(({ config }) => config.eviction === "none");
     const names = kept.map(({ name }) => name);
     this.#startedEmpty(shard, epoch, names);
-    this.#distrusted.push({ shard, toEpoch: epoch, keptThrough: 0 });
+    this.#distrusted.push({ shard, toEpoch: epoch, keptThrough: 0, kept: names });
   }
 
   /** A primary makes all items stale. That is forgiven if it cannot tell how long they rested. */
