@@ -19,9 +19,10 @@ export type LargeBufferHost = {
 const spares: { readonly bytes: number; readonly buffer: Spare }[] = [];
 let host: LargeBufferHost | undefined;
 
-/** Turns reuse on. Only nodes do. */
-export function reuseLargeBuffers(given: LargeBufferHost): void {
+/** Turns reuse on, as only nodes do; undefined = off. */
+export function reuseLargeBuffers(given: LargeBufferHost | undefined): void {
   host = given;
+  spares.length = 0;
 }
 
 /** A buffer of at least so many bytes, with any contents. */

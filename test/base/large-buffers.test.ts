@@ -1,5 +1,5 @@
 // Buffers for large values are reused, and never by two users at once.
-import { expect, it } from "vitest";
+import { expect, it, onTestFinished } from "vitest";
 import {
   giveLargeBuffer,
   reuseLargeBuffers,
@@ -16,6 +16,7 @@ it.each([1, mib + 1, 3_000_000, 8 * mib + 70_000, 17 * mib])("has room for %i by
 
 it("hands a returned buffer out once, for any value of about its size", () => {
   reuseLargeBuffers({ keep: (buffer) => new WeakRef(buffer), onTake: () => undefined });
+  onTestFinished(() => reuseLargeBuffers(undefined));
   const first = takeLargeBuffer(8 * mib + 100);
   giveLargeBuffer(first);
   expect(takeLargeBuffer(2 * mib) === first).toBe(false);

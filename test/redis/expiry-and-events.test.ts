@@ -175,7 +175,8 @@ it("counts no flushed keys in INFO keyspace", async () => {
 describe("a step with more than max_step_elements", () => {
   beforeAll(async () => {
     await using sdk = await connect({ endpoints: [door.endpoint] });
-    await sdk.admin.setNamespace("default", { max_step_elements: "20000" });
+    const { index } = await sdk.admin.setNamespace("default", { max_step_elements: "20000" });
+    await sdk.admin.waitEffective("default", index, { timeoutMs: 20_000 });
   });
   beforeEach(async () => {
     for (let from = 0; from < 21_000; from += 1000) await redis.rpush("{a}l", ...names(1000, from));

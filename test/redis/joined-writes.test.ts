@@ -1,7 +1,8 @@
 // Pipelined writes to one local slot share a step, and still behave as if each had its own.
 
 import type { Redis } from "ioredis";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from "vitest";
+import { TurnShare } from "../../src/api/admission/turn-share.js";
 import { Random } from "../../src/base/random.js";
 import { eventually } from "../eventually.js";
 import { type RedisNode, startRedisNode } from "./redis-node.js";
@@ -23,11 +24,14 @@ describe("pipelined writes to one slot", () => {
     redis = node.client();
     await redis.ping();
   });
+  afterEach(() => void vi.restoreAllMocks());
   afterAll(() => node[Symbol.asyncDispose]());
 
   it("need fewer records than commands", async () => {
     const { node: driver } = node.running;
     const logged = () => driver.state.shards.reduce((sum, { id }) => sum + driver.lastOf(id), 0);
+    // On a busy machine, the end of a time slice would split the pipeline.
+    vi.spyOn(TurnShare.prototype, "isSpent", "get").mockReturnValue(false);
     const before = logged();
     const lines = Array.from({ length: 200 }, (_, at): Line => ["RPUSH", "many", at]);
     expect(await pipelined(redis, lines)).toEqual(lines.map((_, at) => `${at + 1}`));
