@@ -386,7 +386,9 @@ export class Reader {
   count(): number {
     const count = this.varint();
     if (count <= this.remaining) return count;
-    throw new DecodeError(`list of ${count} in ${this.remaining} bytes`);
+    throw new DecodeError(
+      `list of ${count} elements exceeds the remaining ${this.remaining} bytes`,
+    );
   }
 
   list<T>(read: (reader: Reader) => T): T[] {

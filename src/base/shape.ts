@@ -212,7 +212,7 @@ export const unused: Struct<never> = {
 };
 
 function neverSent(): never {
-  throw new DecodeError("a kind that is never sent here");
+  throw new DecodeError("unexpected message kind");
 }
 
 /** A key and its value. */
@@ -371,7 +371,7 @@ export function flags<const F extends Readonly<Record<string, number>>>(
   type Flags = { readonly [Name in keyof F]: boolean };
   const readInto = (reader: Reader, value: object): Flags => {
     const byte = reader.u8();
-    if ((byte & ~validBits) !== 0) throw new DecodeError(`flags of ${byte}`);
+    if ((byte & ~validBits) !== 0) throw new DecodeError(`invalid flags ${byte}`);
     const values = value as Record<string, boolean>;
     for (const [name, bit] of entries) values[name] = (byte & bit) !== 0;
     return value as Flags;
@@ -568,7 +568,7 @@ export function union<const V extends Variants>(variants: V, first = 0): Union<U
     const tag = reader.u8();
     const shape = shapes[tag - first];
     if (shape === undefined || reader.version < since(tag - first)) {
-      throw new DecodeError(`kind ${tag} in version ${reader.version}`);
+      throw new DecodeError(`message kind ${tag} is invalid in version ${reader.version}`);
     }
     (value as { kind?: string | undefined }).kind = kinds[tag - first];
     return shape.readInto(reader, value) as UnionOf<V>;
@@ -631,7 +631,7 @@ export function message<T>(
     decode(bytes) {
       const reader = new Reader(bytes).at(version);
       if (format !== undefined && reader.u8() !== format.format) {
-        throw new DecodeError(`${format.what} of another format`);
+        throw new DecodeError(`${format.what} has an unsupported format`);
       }
       const value = read(reader);
       reader.end();

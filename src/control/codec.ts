@@ -61,7 +61,7 @@ export function encodeControlState(state: ControlState): Uint8Array {
 export function decodeControlState(bytes: Uint8Array): ControlState {
   const stored = stateFormat.decode(bytes);
   for (const [at, shard] of stored.shards.entries()) {
-    if (shard.id !== at) throw new DecodeError(`shard ${shard.id} at place ${at}`);
+    if (shard.id !== at) throw new DecodeError(`expected shard ${at}, found ${shard.id}`);
   }
   const underWay = underWayOf(stored.operations);
   return { clusterVersion: versionNeeded(bytes), ...stored, underWay };

@@ -86,6 +86,6 @@ export function encodeMutationOutcome(writer: Writer, outcome: MutationOutcome):
 export function decodeMutationOutcome(reader: Reader): MutationOutcome {
   const code = reader.u8();
   const status = mutationStatuses[code];
-  if (status === undefined) throw new DecodeError(`outcome status ${code}`);
+  if (status === undefined) throw new DecodeError(`unknown outcome status ${code}`);
   return { status, value: reader.signed(), expiresAt: recordTime.read(reader) };
 }

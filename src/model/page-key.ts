@@ -1,10 +1,10 @@
 // The keys of pages. A large value is kept in pages beside its item (PROTOCOL §18), and every page
 // is found, copied and moved by a key of its own, in the item's slot:
 //
-//   mark 2 | {tag} 4 | the record before the one that made the pages 7 | which in that record 2 |
-//   number 4
+//   marker (2 bytes) | hash tag (4) | sequence (7) | index (2) | page number (4)
 //
-// Everything before the number is the same for all pages of an item, and no other item ever has it.
+// The sequence is the shard's last before the item got its pages, and the index distinguishes the
+// items of one record. Together they give all pages of an item a unique prefix.
 
 import { copyBytes } from "../base/byte-pool.js";
 import { byteTextIn } from "../base/bytes.js";

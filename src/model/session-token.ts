@@ -30,7 +30,7 @@ export class SessionToken {
     while (reader.remaining > 0) {
       const lo = reader.varint();
       const hi = reader.varint();
-      if (lo > hi || hi >= slotCount) throw new DecodeError(`slots ${lo} to ${hi}`);
+      if (lo > hi || hi >= slotCount) throw new DecodeError(`invalid slot range ${lo} to ${hi}`);
       token.note({ lo: slot(lo), hi: slot(hi) }, sequence(reader.varint()));
     }
     return token;

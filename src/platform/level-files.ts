@@ -171,7 +171,7 @@ function checkTable(directory: string, number: number, size: number): void {
   decoding(file, () => {
     const footer = bytes.subarray(Math.max(0, bytes.length - footerBytes));
     if (tableMagic.some((byte, i) => footer[footerBytes - 8 + i] !== byte)) {
-      throw new DecodeError("it has no footer");
+      throw new DecodeError("missing footer");
     }
     const handles = new Reader(footer);
     // The first block lists filters. A damaged filter hides keys, and older values would reappear.

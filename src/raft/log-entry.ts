@@ -34,7 +34,7 @@ export function checksummed<T>(shape: Shape<T>, what: string): Shape<T> {
       const checksum = reader.u32();
       const body = reader.bytes();
       // ⚑ entry-checksum
-      if (crc32c(body) !== checksum) throw new DecodeError(`${what} with a wrong checksum`);
+      if (crc32c(body) !== checksum) throw new DecodeError(`checksum mismatch in ${what}`);
       return decode(body);
     },
   };

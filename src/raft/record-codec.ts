@@ -23,6 +23,6 @@ export const encodeSnapshot = plainSnapshot.encode;
 /** @throws {DecodeError} when the bytes are not exactly one intact snapshot */
 export function decodeSnapshot(bytes: Uint8Array): Snapshot {
   const snapshot = plainSnapshot.decode(bytes);
-  if (!isIntact(snapshot)) throw new DecodeError("snapshot with a wrong checksum");
+  if (!isIntact(snapshot)) throw new DecodeError("checksum mismatch in the Raft snapshot");
   return snapshot;
 }

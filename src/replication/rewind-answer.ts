@@ -1,5 +1,5 @@
-// The primary's side of a rewind. It reads the requested keys; before that it invalidates those
-// that a deposed primary had overwritten and whose value here is older (PROTOCOL §6.6).
+// Sends current values to a replica that is rolling back diverged records (PROTOCOL §6.6). If a
+// failover lost a write to a key, the primary's older value is stale, so it is deleted instead.
 
 import type { DataRecord } from "../model/data-record.js";
 import type { Sequence } from "../model/ids.js";

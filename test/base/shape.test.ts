@@ -153,7 +153,7 @@ describe("described parts", () => {
     const shape = joined(struct({ id: counter() }), flags({ old: 1, red: 4 }));
     const value = { id: 7, old: false, red: true };
     expect(there(shape, value)).toEqual({ bytes: [7, 4], back: value });
-    expect(() => message(shape).decode(new Uint8Array([7, 2]))).toThrow("flags of 2");
+    expect(() => message(shape).decode(new Uint8Array([7, 2]))).toThrow("invalid flags 2");
   });
 
   it("stand before and behind the kind of what they belong to", () => {
@@ -185,6 +185,8 @@ describe("described parts", () => {
   it("are refused when they are of another format", () => {
     const numbered = message(counter(), { what: "a note", format: 2 });
     expect([...numbered.encode(5)]).toEqual([2, 5]);
-    expect(() => numbered.decode(new Uint8Array([1, 5]))).toThrow("a note of another format");
+    expect(() => numbered.decode(new Uint8Array([1, 5]))).toThrow(
+      "a note has an unsupported format",
+    );
   });
 });

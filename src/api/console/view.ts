@@ -233,7 +233,7 @@ export type ClientsView = {
     readonly client: string;
     readonly namespace: string;
   }[];
-  /** Requests of the last hour that Redis itself may have served. */
+  /** Requests of the last hour that Redis itself might have accepted. */
   readonly rejections: readonly {
     readonly reason: string;
     readonly count: number;

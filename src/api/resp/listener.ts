@@ -190,7 +190,7 @@ export class RedisListener {
     return this.#services;
   }
 
-  /** The requests of the last hour that Redis may have served, by reason, on all nodes. */
+  /** The requests of the last hour that Redis might have accepted, by reason, on all nodes. */
   async rejections(): Promise<Record<string, number>> {
     const rows = await this.#peers.rows({ of: "rejection", names: [], viewer: undefined });
     return Object.fromEntries(rows.map(({ name, count }) => [textOf(name), count]));

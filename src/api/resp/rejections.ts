@@ -44,7 +44,7 @@ export class Rejections {
     this.#counts.set(reason, minutes.set(minute, earlier + 1));
     if (earlier > 0) return;
     for (const old of minutes.keys()) if (old <= minute - minutesKept) minutes.delete(old);
-    logger.warn("rejected a request that Redis may have served", {
+    logger.warn("rejected a request that Redis might have accepted", {
       reason,
       command: request.command ?? "",
       namespace: request.namespace ?? "",
