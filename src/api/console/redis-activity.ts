@@ -1,6 +1,7 @@
 // Collects the Redis connections and slow logs of all nodes for the console. Each node filters its
 // own by the rules of CLIENT LIST and SLOWLOG.
 
+import { bytesOf } from "../../redis/types/args.js";
 import { utf8 } from "../../base/bytes.js";
 import { counter, flag, list, message, struct, text } from "../../base/shape.js";
 import { after } from "../../base/time.js";
@@ -110,7 +111,7 @@ export class RedisActivity {
       slow: slow.slice(0, slowCommandsMax).map(({ namespace = "", time, us, ...entry }) => ({
         node,
         namespace,
-        command: keyText(utf8(entry.words.map(keyText).join(" "))),
+        command: keyText(utf8(entry.words.map(bytesOf).map(keyText).join(" "))),
         client: entry.name.slice(0, nameLengthMax) || entry.address,
         time,
         us,

@@ -30,7 +30,8 @@ export type SlowEntry = {
   /** Seconds since 1970. */
   readonly time: number;
   readonly us: number;
-  readonly words: Args;
+  /** One character per byte. Under overload most commands are logged, and strings are cheap. */
+  readonly words: readonly string[];
   readonly address: string;
   readonly name: string;
   /** Only those who may read it see the entry; undefined = those who may read all namespaces. */
@@ -110,9 +111,16 @@ export class CommandStats {
     const { address, name } = client;
     // A client without a role in the selected database does not belong to that database's users.
     const namespace = client.may("read", own) ? own : undefined;
-    const entry = { id: this.#nextId++, time: Math.floor(Date.now() / 1000), us: Math.round(us) };
-    this.slow.unshift({ ...entry, words: keptOf(command, words), address, name, namespace });
-    this.slow.length = Math.min(this.slow.length, this.slowLength, entriesMax);
+    this.slow.unshift({
+      id: this.#nextId++,
+      time: Math.floor(Date.now() / 1000),
+      us: Math.round(us),
+      words: keptOf(command, words),
+      address,
+      name,
+      namespace,
+    });
+    while (this.slow.length > Math.min(this.slowLength, entriesMax)) this.slow.pop();
   }
 
   /** A request was refused before it could run. */
@@ -170,19 +178,19 @@ export function callName({ name, parts }: Described, words: Args): string {
 }
 
 /** The words for the log: shortened copies, and none that may be a secret. */
-function keptOf({ name }: Described, words: Args): Args {
+function keptOf({ name }: Described, words: Args): string[] {
   const isSecret = (at: number): boolean =>
     name === "config"
       ? at > 2 && /pass|auth/i.test(textOf(words[at - 1] ?? bytesOf("")))
       : at > 0 && ["auth", "hello"].includes(name);
   const count = words.length > wordsMax ? wordsMax - 1 : words.length;
   const kept = words.slice(0, count).map((word, at) => {
-    if (isSecret(at)) return bytesOf("(redacted)");
+    if (isSecret(at)) return "(redacted)";
     const more = word.length - wordBytesMax;
-    const head = textOf(word.subarray(0, wordBytesMax));
-    return Uint8Array.from(bytesOf(more > 0 ? `${head}... (${more} more bytes)` : head));
+    const head = textOf(more > 0 ? word.subarray(0, wordBytesMax) : word);
+    return more > 0 ? `${head}... (${more} more bytes)` : head;
   });
   return count === words.length
     ? kept
-    : [...kept, bytesOf(`... (${words.length - count} more arguments)`)];
+    : [...kept, `... (${words.length - count} more arguments)`];
 }

@@ -6,23 +6,26 @@ import type { Socket } from "node:net";
 import { idleDescriptor, writeAtOnce } from "../../stream/descriptor.js";
 import { lentEvent } from "../../stream/frame-stream.js";
 import { takeOver } from "../../stream/read-buffer.js";
+import type { DeferredWrites, WriteTarget } from "./batch/deferred-writes.js";
 import type { Wire } from "./wire.js";
 
 /** Takes over a connection that nothing was read from. Where that cannot be done, it stays. */
-export function direct(accepted: Socket): Wire {
+export function direct(accepted: Socket, deferred: DeferredWrites): Wire {
   const descriptor = idleDescriptor(accepted);
   const socket = descriptor < 0 ? undefined : takeOver(accepted, true);
-  return socket === undefined ? accepted.resume() : new DirectSocket(socket, descriptor);
+  return socket === undefined ? accepted.resume() : new DirectSocket(socket, descriptor, deferred);
 }
 
-class DirectSocket implements Wire {
+class DirectSocket implements Wire, WriteTarget {
   readonly #socket: Socket;
   readonly #descriptor: number;
+  readonly #deferred: DeferredWrites;
   /** Whether the socket has anything to do that a reply must not overtake. */
   #isBusy = false;
   destroyed = false;
 
-  constructor(socket: Socket, descriptor: number) {
+  constructor(socket: Socket, descriptor: number, deferred: DeferredWrites) {
+ this.#deferred = deferred;
     this.#descriptor = descriptor;
     this.#socket = socket;
     // A client that goes away in the middle is no error of ours.
@@ -56,6 +59,18 @@ class DirectSocket implements Wire {
   }
 
   writeNow(bytes: Uint8Array, start: number, length: number): number {
+    if (this.#isBusy) this.#deferred.flush();
+    else if (this.#deferred.add(this, bytes, start, length)) return length;
+    return this.#writeAtOnce(bytes, start, length);
+  }
+
+  deliver(bytes: Uint8Array, start: number, length: number): void {
+    const taken = this.#writeAtOnce(bytes, start, length);
+    if (taken === length || this.#socket.destroyed) return;
+    this.write(bytes.slice(start + taken, start + length));
+  }
+
+  #writeAtOnce(bytes: Uint8Array, start: number, length: number): number {
     if (this.#isBusy) this.#isBusy = idleDescriptor(this.#socket) < 0;
     // An error destroys the socket, and closes its descriptor, some time before it says so.
     if (this.#isBusy || this.#socket.destroyed) return 0;
@@ -63,16 +78,19 @@ class DirectSocket implements Wire {
   }
 
   write(bytes: Uint8Array): boolean {
+    this.#deferred.flush();
     this.#isBusy = true;
     return this.#socket.write(bytes);
   }
 
   end(done: () => void): void {
+    this.#deferred.flush();
     this.#isBusy = true;
     this.#socket.end(done);
   }
 
   destroy(): void {
+    this.#deferred.flush();
     this.destroyed = true;
     this.#socket.destroy();
   }

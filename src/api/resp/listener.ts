@@ -31,6 +31,7 @@ import type { RateLimiters } from "../admission/rate-limiter.js";
 import { TurnShare } from "../admission/turn-share.js";
 import { allCommands } from "./all-commands.js";
 import { CommandBatch } from "./batch/command-batch.js";
+import { DeferredWrites } from "./batch/deferred-writes.js";
 import { RespFastPath } from "./batch/fast-path.js";
 import type { Client, Services } from "./client.js";
 import { ClientMemory } from "./client-memory.js";
@@ -95,6 +96,7 @@ export class RedisListener {
   readonly #clientsMax: number;
   readonly #servers: Server[] = [];
   readonly #open = new Set<Kind>();
+  readonly #deferred = new DeferredWrites();
   readonly #shared: SharedParts;
   readonly #connections = { accepted: 0, rejected: 0 };
   /** Another beginning for each node: over the proxy port, clients of all nodes are in one list. */
@@ -233,7 +235,7 @@ export class RedisListener {
     }
     const id = ++this.#lastId;
     const options = { id, kind, door, services: this.#services };
-    const wire = this.#options.secured === undefined ? direct(socket) : socket;
+    const wire = this.#options.secured === undefined ? direct(socket, this.#deferred) : socket;
     this.#keep(wire, new Connection(wire, options, this.#shared));
   }
 

@@ -1,7 +1,7 @@
 // SLOWLOG: the most recent slow commands of this node's clients, as recorded by
 // ../command-stats.ts.
 
-import { type Args, bigintOf, upper } from "../../../redis/types/args.js";
+import { type Args, bigintOf, bytesOf, upper } from "../../../redis/types/args.js";
 import { errorReply, ok, type Reply } from "../../../resp/reply.js";
 import { type Client, clientCommands } from "../client.js";
 
@@ -25,7 +25,7 @@ function slowlog(client: Client, words: Args): Reply {
   if (count < -1) return errorReply(noCount);
   return entries
     .slice(0, count < 0 ? undefined : count)
-    .map(({ id, time, us, words: kept, address, name }) => [id, time, us, kept, address, name]);
+    .map(({ id, time, us, words: kept, address, name }) => [id, time, us, kept.map(bytesOf), address, name]);
 }
 
 export const slowlogCommands = clientCommands("server", {
