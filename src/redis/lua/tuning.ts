@@ -1,8 +1,14 @@
 // Replaces the interpreter's slowest functions: those that shrink its stack with `delete`, which
-// calls into V8's runtime, and its tables, which each allocate two Maps. Behaviour is unchanged.
-// Hot path: bench:mix.
+// calls into V8's runtime, and its tables, which each allocate two Maps and are traversed in
+// another order than Lua's. Hot path: bench:mix.
 
-type Value = { type: number; value: unknown; setfrom(other: Value): void; setnilvalue(): void };
+type Value = {
+  type: number;
+  value: unknown;
+  setfrom(other: Value): void;
+  setnilvalue(): void;
+  setfltvalue(value: number): void;
+};
 type Frame = {
   func: Value;
   funcOff: number;
@@ -30,6 +36,7 @@ type Tables = {
   luaH_new(state: State): object;
   luaH_setint(table: object, at: number, value: unknown): void;
   luaH_setfrom(state: State, table: object, key: unknown, value: unknown): void;
+  luaH_next(state: State, table: Table, keyAt: number): boolean;
   invalidateTMcache(table: object): void;
 };
 type Api = {
@@ -57,14 +64,14 @@ class Entries {
   others: Map<unknown, unknown> | undefined = undefined;
 
   get(key: unknown): unknown {
-    return this.#isListed(key) ? this.list[key - 1] : this.others?.get(key);
+    return this.isListed(key) ? this.list[key - 1] : this.others?.get(key);
   }
 
   /** The interpreter sets only keys that are absent. */
   set(key: unknown, entry: unknown): void {
     this.size++;
-    if (this.#isListed(key)) this.list[key - 1] = entry;
-    else if (key === this.list.length + 1) this.list.push(entry);
+    if (this.isListed(key)) this.list[key - 1] = entry;
+    else if (key === this.list.length + 1) this.#append(entry);
     else {
       this.others ??= new Map();
       this.others.set(key, entry);
@@ -74,11 +81,18 @@ class Entries {
   /** It deletes only keys that are present. */
   delete(key: unknown): void {
     this.size--;
-    if (this.#isListed(key)) this.list[key - 1] = undefined;
+    if (this.isListed(key)) this.list[key - 1] = undefined;
     else this.others?.delete(key);
   }
 
-  #isListed(key: unknown): key is number {
+  /** Table constructors set their last element first. */
+  #append(entry: unknown): void {
+    const { list, others } = this;
+    list.push(entry);
+    while (others?.has(list.length + 1)) others.delete(list.push(others.get(list.length + 1)));
+  }
+
+  isListed(key: unknown): key is number {
     return typeof key === "number" && (key | 0) === key && key > 0 && key <= this.list.length;
   }
 }
@@ -120,7 +134,7 @@ export class Table {
 
   /** True only if it has no keys but whole numbers. */
   get isList(): boolean {
-    return this.strong.others === undefined;
+    return !this.strong.others?.size;
   }
 }
 
@@ -151,6 +165,7 @@ export function tuneInterpreter(require: NodeJS.Require): void {
     nativeFunction: types.LUA_TLCF,
     pushFrame: require("fengari/src/lstate.js").luaE_extendCI,
   });
+  traverseListsFirst(tables, types.LUA_TNIL);
   const api = require("fengari/src/lapi.js") as Api;
   api.lua_rawseti = (state, index, at) => {
     tables.luaH_setint(api.lua_topointer(state, index), at, state.stack[state.top - 1]);
@@ -161,6 +176,29 @@ export function tuneInterpreter(require: NodeJS.Require): void {
     tables.luaH_setfrom(state, table, state.stack[state.top - 2], state.stack[state.top - 1]);
     tables.invalidateTMcache(table);
     lowerTop(state, state.top - 2);
+  };
+}
+
+/** Scripts rely on `pairs` returning a list by index. The interpreter uses insertion order. */
+function traverseListsFirst(tables: Tables, nil: number): void {
+  const { luaH_next: nextInserted } = tables;
+  tables.luaH_next = (state, table, keyAt) => {
+    const key = state.stack[keyAt] as Value;
+    const { strong } = table;
+    const from = key.type === nil ? 0 : strong.isListed(key.value) ? key.value : undefined;
+    if (from !== undefined) {
+      for (let at = from; at < strong.list.length; at++) {
+        const entry = strong.list[at] as { readonly value: Value } | undefined;
+        if (entry === undefined) continue;
+        key.setfltvalue(at + 1);
+        state.stack[keyAt + 1]?.setfrom(entry.value);
+        return true;
+      }
+      if (table.isList) return false;
+      key.setnilvalue();
+    }
+    while (nextInserted(state, table, keyAt)) if (!strong.isListed(key.value)) return true;
+    return false;
   };
 }
 

@@ -58,6 +58,19 @@ export const regressions: Readonly<Record<string, Case>> = {
       ]),
     ],
   },
+  "scripts traverse lists by index, and before other keys": {
+    steps: [
+      "local t = {'a', 'b', 'c'}",
+      "local t = {unpack(ARGV)} t[4] = 'd'",
+      "local t = {name = 'x', 'a', 'b'}",
+      "local t = {'a', 'b', 'c'} t[1] = nil t[1] = 'z' t[2] = nil",
+      "local t = {'a', 'b', [10] = 'x'} table.insert(t, 1, 'z') t[10] = nil",
+      `local t = {${times(120, String).join()}}`,
+    ].map((table) => {
+      const drain = "for k, v in pairs(t) do r[#r + 1] = k .. v t[k] = nil end";
+      return direct(["EVAL", `${table} local r = {} ${drain} return {r, next(t)}`, "0", ..."abc"]);
+    }),
+  },
   "scripts publish to shard channels": { steps: [script("SPUBLISH channel message", "PUBLISH a")] },
   "a script returns integers above 2^53 exactly": {
     steps: [script("INCRBY n 4611686018427387904")],
