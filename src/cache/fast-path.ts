@@ -2,6 +2,7 @@
 // when it evicts. Each function matches the general path or declines; the fuzzer compares the two.
 // Hot path: bench:mix.
 
+import { hasKeptFields } from "../model/data-record.js";
 import type { Sequence } from "../model/ids.js";
 import { limits } from "../model/limits.js";
 import { mayBePageKey } from "../model/page-key.js";
@@ -62,7 +63,7 @@ export function decidePlain(state: ShardState, item: PlainItem): readonly Evicti
   if (item.clientId !== noClient && !state.dedupe.isNew(item)) return undefined;
   const present = findPlain(state, namespace, item);
   // Something of the present item must stay: a source's version, or a dirty value.
-  if (present !== none && (state.items.hasExtras(present) || state.isDirty(namespace, present))) {
+  if (present !== none && (hasMetadata(state, present) || state.isDirty(namespace, present))) {
     return undefined;
   }
   const bytes = plainFootprint(keyLength + valueLength);
@@ -86,6 +87,11 @@ export function decidePlain(state: ShardState, item: PlainItem): readonly Evicti
   item.replaces = isSameSize ? present : none;
   const isRoom = isSameSize || state.memory.keepRoom(keyLength, item, item.sequence);
   return isRoom ? evictions : undefined;
+}
+
+/** Extras may also hold just an old stamp, as those of most items that a step has modified. */
+function hasMetadata({ items }: ShardState, item: Handle): boolean {
+  return items.hasExtras(item) && (items.isTagged(item) || hasKeptFields(items.kept(item)));
 }
 
 function demandOf(state: ShardState, item: PlainItem, bytes: number, present: Handle): Demand {
