@@ -158,6 +158,7 @@ function hitsOf(items: Items, scores: Scores, search: ReturnType<typeof searchOf
   const candidates = ranges.reduce((sum, { length }) => sum + length, 0);
   if (enough === undefined) items.work.spend(candidates, instead);
   for (const { index, length } of ranges) {
+    if (length === 0) continue;
     for (const [member, score] of scores.from(index, length)) {
       if (enough !== undefined) items.work.spend(1, instead);
       const meters = distanceWithin(centre, shape, pointOf(score));

@@ -135,7 +135,13 @@ export function rangesAround(centre: Point, shape: Shape): ScoreRange[] {
       starts.add(interleaved(x << shift, y << shift));
     }
   }
-  const ranges = [...starts].sort((a, b) => a - b).map((min) => ({ min, max: min + 4 ** shift }));
+  const cellScores = 4 ** shift;
+  const ranges: { min: number; max: number }[] = [];
+  for (const min of [...starts].sort((a, b) => a - b)) {
+    const last = ranges.at(-1);
+    if (last?.max === min) last.max += cellScores;
+    else ranges.push({ min, max: min + cellScores });
+  }
   // Redis gives points on the eastern and northern edge of the map one more bit.
   return [...ranges, { min: cellsPerAxis ** 2, max: 4 * cellsPerAxis ** 2 }];
 }
