@@ -19,7 +19,8 @@ const valueBytesMax = 16 * 1024;
 /** Shared, since capturing a stack trace costs more than the step. */
 const needsStep = new CacheError("UNIMPLEMENTED", "the operation cannot run in a batch");
 
-function decline(): never {
+/** Leaves the current operation to the general path. */
+export function decline(): never {
   throw needsStep;
 }
 

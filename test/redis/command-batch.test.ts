@@ -58,7 +58,40 @@ it("rejects keys of several slots on the cluster port", async () => {
   expect(await client.call("MGET", "a", "b")).toMatch(/^-CROSSSLOT/);
 });
 
+it("returns to the batch after the general path has modified an item", async () => {
+  using client = open();
+  const opened = vi.spyOn(BatchView.prototype, "open").mockReturnValue(false);
+  for (let i = 0; i < 50; i++) await client.call("HINCRBY", "modified", "n", 1);
+  opened.mockRestore();
+  const commit = vi.spyOn(BatchView.prototype, "commit");
+  for (let i = 51; i <= 70; i++) expect(await client.call("HINCRBY", "modified", "n", 1)).toBe(i);
+  expect(commit).toHaveReturnedWith(true);
+});
+
 const hour = 3600;
+/** What a script does after its first write. Only the first two can succeed in a batch. */
+const endings = [
+  "return redis.call('GET', KEYS[1])",
+  `return redis.call('EXPIRE', KEYS[1], ${hour})`,
+  "error('stop')",
+  "return redis.error_reply('OWN error')",
+  "return redis.pcall('LLEN', KEYS[1]).err",
+  "return redis.pcall('DEL', KEYS[1])",
+  "return redis.pcall('INCR', '{' .. KEYS[1] .. '}other')",
+  "return #redis.pcall('TIME')",
+  "pcall(function() for i = 1, 5000 do end end) return 1",
+];
+
+function scriptOf(random: Random, key: string): Request {
+  const ending = random.pick(random.between(0, 3) === 0 ? endings : endings.slice(0, 2));
+  const source = `redis.call('APPEND', KEYS[1], 1) ${ending}`;
+  if (random.between(0, 9) > 0) return ["EVAL", source, 1, key];
+  return random.pick<Request>([
+    ["EVAL_RO", source, 1, key],
+    ["EVAL", `#!lua flags=no-writes\n${source}`, 1, key],
+    ["EVAL", source, random.pick([-1, 5, "x"]), key],
+  ]);
+}
 
 function requestsOf(random: Random): Request[] {
   const command = (id: number): Request => {
@@ -75,6 +108,8 @@ function requestsOf(random: Random): Request[] {
       ["SET", text, n, random.pick(["NX", "XX", "KEEPTTL", "GET"])],
       ["GETEX", text, "EX", ttl],
       ["INCR", text],
+      scriptOf(random, text),
+      scriptOf(random, text),
       ["APPEND", text, n],
       ["MGET", text, any, "t0"],
       ["HSET", hash, n, "x".repeat(n * 150)],
@@ -97,7 +132,7 @@ function requestsOf(random: Random): Request[] {
   };
   return Array.from({ length: 1200 }, (_, at): Request[] => {
     const first = command(random.between(0, 7));
-    if (at % 8 > 0 || first[0] === "TTL") return [first];
+    if (at % 8 > 0 || /TTL|EVAL/.test(String(first[0]))) return [first];
     return [["MULTI"], first, ["EXPIRE", first[1] ?? "", 2 * hour], ["EXEC"]];
   }).flat();
 }

@@ -17,8 +17,11 @@ const usualBytesMax = 32 * 1024 * 1024;
 const backgroundBytesMax = 256 * 1024 * 1024;
 /** Instructions take some ten milliseconds. The time is for those that take long, like commands. */
 const usual = { instructions: 250_000, ms: 500 };
-/** What scripts may use before they move to the background thread. */
-const slice = { instructions: 100_000, ms: 50 };
+/** What scripts may use before they leave a batch, or move to the background thread. */
+const attempts = {
+  batch: { instructions: 2000, ms: 5 },
+  slice: { instructions: 100_000, ms: 50 },
+};
 /** The time that they have there; Redis calls a script busy after as long. */
 export const backgroundScriptMs = 5000;
 /** About what the interpreter does in a millisecond, with some commands in between. */
@@ -45,18 +48,23 @@ export class ScriptBudget {
   readonly #begunAt: number;
 
   /** @param longMs the time of scripts that may run long; 0 = these may not */
-  constructor(clock: ScriptClock, longMs: number | "slice" = 0) {
+  constructor(clock: ScriptClock, longMs: number | keyof typeof attempts = 0) {
     this.#clock = clock;
     this.#begunAt = clock.now();
     this.#nextLook = this.#begunAt + lookMs;
     this.#bytesMax = longMs === backgroundScriptMs ? backgroundBytesMax : usualBytesMax;
-    if (longMs === "slice") {
-      this.#msMax = slice.ms;
-      this.#instructionsMax = slice.instructions;
+    if (typeof longMs === "string") {
+      this.#msMax = attempts[longMs].ms;
+      this.#instructionsMax = attempts[longMs].instructions;
       return;
     }
     this.#msMax = Math.max(usual.ms, longMs);
     this.#instructionsMax = longMs > 0 ? this.#msMax * instructionsPerMs : usual.instructions;
+  }
+
+  /** Those that the current script has used. */
+  get instructions(): number {
+    return this.#instructions;
   }
 
   /**

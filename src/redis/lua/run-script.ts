@@ -173,6 +173,7 @@ export function runScript(script: Script, world: ScriptWorld): Reply {
       hasUnwound = !isDone;
       return isDone ? replyAt(state, -1, run) : failureAt(state, script.sha);
     });
+    hasUnwound = true;
     if (fatal !== undefined) throw fatal;
     if (reply instanceof CommandError) throw reply;
     return reply;

@@ -15,10 +15,11 @@ import type { RequestParser } from "../../../resp/request-parser.js";
 import { BatchView } from "../../../service/batch-view.js";
 import type { FastPath, FastPathRoute } from "../../../service/fast-path.js";
 import type { RateLimiter } from "../../admission/rate-limiter.js";
-import type { Client } from "../client.js";
+import { type Client, isClientCommand } from "../client.js";
 import { errorOf } from "../data.js";
 import type { Facts } from "../namespace-facts.js";
 import { mayJoin } from "../slot-pipeline.js";
+import { runBatchedScript } from "./batched-script.js";
 import { type Operation, Operations } from "./operations.js";
 
 /** These bound the duration of a batch: its operations, their elements, and its reply bytes. */
@@ -106,10 +107,10 @@ export class CommandBatch {
   #run(operation: Operation, items: Items, route: FastPathRoute, client: Client): boolean {
     const { candidate, key, isRead } = operation;
     const view = this.#view;
-    const scope = !candidate.command?.spread ? "key" : client.kind === "proxy" ? "node" : "slot";
+    const scope = !candidate.spansSlots ? "key" : client.kind === "proxy" ? "node" : "slot";
     if (!view.open(route, key, scope, isRead)) return false;
     const written = this.#writer.length;
-    if (!(this.#evaluate(operation, items) && view.commit())) {
+    if (!(this.#evaluate(operation, items, client) && view.commit())) {
       this.#writer.cut(written);
       view.uncount();
       candidate.declined();
@@ -128,7 +129,7 @@ export class CommandBatch {
   }
 
   /** Writes the replies before the commit, which may overwrite the values that they refer to. */
-  #evaluate({ calls, isTransaction }: Operation, items: Items): boolean {
+  #evaluate({ calls, isTransaction }: Operation, items: Items, client: Client): boolean {
     if (isTransaction) {
       this.#acceptQueued(calls.length);
       this.#writer.arrayHeader(calls.length);
@@ -136,7 +137,9 @@ export class CommandBatch {
     try {
       for (const { command, words } of calls) {
         items.work.charge(words.length / 2);
-        const reply = command.run(items, words);
+        const reply = isClientCommand(command)
+          ? runBatchedScript(client, items, words)
+          : command.run(items, words);
         if (isError(reply)) return false;
         this.#writer.reply(reply);
       }
@@ -178,5 +181,5 @@ function continuesRun(done: readonly Operation[], next: Operation, facts: Facts)
     const { key, isRead } = done[done.length - back] as Operation;
     if (isRead || !bytesEqual(key, next.key)) return false;
   }
-  return mayJoin(command, facts);
+  return !isClientCommand(command) && mayJoin(command, facts);
 }

@@ -1,15 +1,16 @@
-// Finds the operations in a connection's input that may run in a batch: a data command, or a
-// complete transaction on one key. Hot path: bench:mix.
+// Finds the operations in a connection's input that may run in a batch: a data command, or a script
+// or complete transaction on one key. Hot path: bench:mix.
 
 import { bytesEqual } from "../../../base/bytes.js";
 import type { DataRequest } from "../../../model/data-request.js";
-import { type ItemCommand, keysOf, malformed } from "../../../redis/commands/command.js";
+import { keysOf, malformed } from "../../../redis/commands/command.js";
 import { CommandIndex } from "../../../redis/commands/command-index.js";
 import type { Args } from "../../../redis/types/args.js";
 import { Lookahead } from "../../../resp/lookahead.js";
 import type { RequestParser } from "../../../resp/request-parser.js";
 import { allCommands } from "../all-commands.js";
 import { type Command, isClientCommand } from "../client.js";
+import { isScript } from "../commands/scripting.js";
 import { nativeKinds } from "../plain.js";
 
 const queuedMax = 16;
@@ -19,16 +20,18 @@ const backoffMax = 255;
 export class Candidate {
   readonly name: string;
   /** undefined = it never runs in a batch by itself. */
-  readonly command: ItemCommand | undefined;
+  readonly command: Command | undefined;
   /** The operation label of its metrics, which must not depend on the path that it takes. */
   readonly kind: DataRequest["kind"];
+  readonly spansSlots: boolean;
   #backoff = 0;
   #skips = 0;
 
   constructor(command: Command) {
     this.name = command.name;
-    const isOther = isClientCommand(command) || command.waitMs || command.parts;
+    const isOther = isClientCommand(command) ? !isScript(command) : command.waitMs || command.parts;
     this.command = isOther ? undefined : command;
+    this.spansSlots = !isClientCommand(command) && command.spread !== undefined;
     this.kind = nativeKinds.get(command.name) ?? "step";
   }
 
@@ -49,7 +52,7 @@ export class Candidate {
   }
 }
 
-type Call = { readonly command: ItemCommand; readonly words: Args };
+type Call = { readonly command: Command; readonly words: Args };
 
 export type Operation = {
   /** The command, or MULTI. */
@@ -81,7 +84,7 @@ export class Operations {
     const key = keys[0];
     const isRead = call.command.writes !== true;
     // Commands that may span slots use one key after the other, as the view requires.
-    if (key === undefined || (keys.length > 1 && !(isRead && call.command.spread))) {
+    if (key === undefined || (keys.length > 1 && !(isRead && candidate.spansSlots))) {
       candidate.declined();
       return undefined;
     }
@@ -97,7 +100,8 @@ export class Operations {
     let isRead = true;
     for (let next = this.#candidate(); next?.name !== "exec"; next = this.#candidate()) {
       const call = next && calls.length < queuedMax ? this.#call(next) : undefined;
-      if (call === undefined || call.command.precheck !== undefined) return undefined;
+      if (call === undefined || isClientCommand(call.command) || call.command.precheck)
+        return undefined;
       const keys = keysOf(call.command, call.words);
       const own = keys[0];
       if (own === undefined || keys.length > 1 || (key && !bytesEqual(own, key))) return undefined;

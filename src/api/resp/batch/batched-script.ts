@@ -1,0 +1,36 @@
+// Runs a short Lua script in a batch. It handles only success: whatever else a script does makes
+// it throw, and the general path repeats the script with all its rules. Hot path: bench:mix.
+
+import { performance } from "node:perf_hooks";
+import { malformed } from "../../../redis/commands/command.js";
+import { itemCommand } from "../../../redis/commands/item-commands.js";
+import { ScriptBudget, type ScriptClock } from "../../../redis/lua/budget.js";
+import { runScript } from "../../../redis/lua/run-script.js";
+import { headOf } from "../../../redis/lua/shebang.js";
+import type { Args } from "../../../redis/types/args.js";
+import type { Items } from "../../../redis/types/items.js";
+import { isError, type Reply } from "../../../resp/reply.js";
+import { decline } from "../../../service/batch-view.js";
+import type { Client } from "../client.js";
+import { scriptCallOf } from "../commands/scripting.js";
+
+/** Elapsed time is cheaper to read than CPU time, and ending a script too early is harmless. */
+const clock: ScriptClock = { now: () => performance.now(), cpuMs: () => performance.now() };
+/** Instructions that take as long as processing one element. */
+const instructionsPerElement = 16;
+
+export function runBatchedScript(client: Client, items: Items, request: Args): Reply {
+  const script = scriptCallOf(client, request) ?? decline();
+  const isRead = script.isRead || headOf(script.source).isRead;
+  const call = (words: Args): Reply => {
+    const command = itemCommand(words[0]) ?? decline();
+    if (malformed(command, words) !== undefined || (isRead && command.writes)) decline();
+    items.work.charge(words.length / 2);
+    const reply = command.run(items, words);
+    return isError(reply) ? decline() : reply;
+  };
+  const budget = new ScriptBudget(clock, "batch");
+  const reply = runScript(script, { budget, call });
+  items.work.charge(budget.instructions / instructionsPerElement);
+  return reply;
+}
