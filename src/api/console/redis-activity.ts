@@ -1,12 +1,12 @@
 // Collects the Redis connections and slow logs of all nodes for the console. Each node filters its
 // own by the rules of CLIENT LIST and SLOWLOG.
 
-import { bytesOf } from "../../redis/types/args.js";
 import { utf8 } from "../../base/bytes.js";
 import { counter, flag, list, message, struct, text } from "../../base/shape.js";
 import { after } from "../../base/time.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { remedyFor } from "../../model/redis-rejections.js";
+import { bytesOf } from "../../redis/types/args.js";
 import { askNodes } from "../../service/admin/ask-nodes.js";
 import { isVisible } from "../resp/client-visibility.js";
 import type { RedisListener } from "../resp/listener.js";

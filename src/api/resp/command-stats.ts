@@ -190,7 +190,5 @@ function keptOf({ name }: Described, words: Args): string[] {
     const head = textOf(more > 0 ? word.subarray(0, wordBytesMax) : word);
     return more > 0 ? `${head}... (${more} more bytes)` : head;
   });
-  return count === words.length
-    ? kept
-    : [...kept, `... (${words.length - count} more arguments)`];
+  return count === words.length ? kept : [...kept, `... (${words.length - count} more arguments)`];
 }

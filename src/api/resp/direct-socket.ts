@@ -25,7 +25,7 @@ class DirectSocket implements Wire, WriteTarget {
   destroyed = false;
 
   constructor(socket: Socket, descriptor: number, deferred: DeferredWrites) {
- this.#deferred = deferred;
+    this.#deferred = deferred;
     this.#descriptor = descriptor;
     this.#socket = socket;
     // A client that goes away in the middle is no error of ours.

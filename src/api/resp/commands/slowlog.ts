@@ -25,7 +25,14 @@ function slowlog(client: Client, words: Args): Reply {
   if (count < -1) return errorReply(noCount);
   return entries
     .slice(0, count < 0 ? undefined : count)
-    .map(({ id, time, us, words: kept, address, name }) => [id, time, us, kept.map(bytesOf), address, name]);
+    .map(({ id, time, us, words: kept, address, name }) => [
+      id,
+      time,
+      us,
+      kept.map(bytesOf),
+      address,
+      name,
+    ]);
 }
 
 export const slowlogCommands = clientCommands("server", {
