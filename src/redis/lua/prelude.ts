@@ -64,6 +64,12 @@ local function visitor(entries)
   end
 end
 
+-- In Lua 5.1, ipairs ignores __index.
+local function nextRaw(list, at)
+  local value = rawget(list, at + 1)
+  if value ~= nil then return at + 1, value end
+end
+
 local function maxn(list)
   local last = 0
   for key in pairs(list) do
@@ -74,6 +80,10 @@ end
 
 local env = copy(libraries, base)
 env.string = copy(string, { gfind = string.gmatch })
+env.ipairs = function(list)
+  if getmetatable(list) == nil then return ipairs(list) end
+  return nextRaw, list, 0
+end
 env.tonumber = numberInBase
 env.table = copy(table, { getn = function(list) return #list end, maxn = maxn,
   foreach = visitor(pairs), foreachi = visitor(ipairs) })

@@ -36,6 +36,7 @@ type Tables = {
   luaH_new(state: State): object;
   luaH_setint(table: object, at: number, value: unknown): void;
   luaH_setfrom(state: State, table: object, key: unknown, value: unknown): void;
+  luaH_getn(table: Table): number;
   luaH_next(state: State, table: Table, keyAt: number): boolean;
   invalidateTMcache(table: object): void;
 };
@@ -127,6 +128,8 @@ export class Table {
   flags = ~0;
   /** Whether it refuses every change, even by `rawset`. */
   isSealed = false;
+  /** The number of list items in its constructor, including those that were nil. */
+  constructed = 0;
 
   constructor(id: number) {
     this.id = id;
@@ -166,9 +169,11 @@ export function tuneInterpreter(require: NodeJS.Require): void {
     pushFrame: require("fengari/src/lstate.js").luaE_extendCI,
   });
   traverseListsFirst(tables, types.LUA_TNIL);
+  const { luaH_setint: setElement } = tables;
+  keepConstructedLength(tables);
   const api = require("fengari/src/lapi.js") as Api;
   api.lua_rawseti = (state, index, at) => {
-    tables.luaH_setint(api.lua_topointer(state, index), at, state.stack[state.top - 1]);
+    setElement(api.lua_topointer(state, index), at, state.stack[state.top - 1]);
     lowerTop(state, state.top - 1);
   };
   api.lua_rawset = (state, index) => {
@@ -176,6 +181,20 @@ export function tuneInterpreter(require: NodeJS.Require): void {
     tables.luaH_setfrom(state, table, state.stack[state.top - 2], state.stack[state.top - 1]);
     tables.invalidateTMcache(table);
     lowerTop(state, state.top - 2);
+  };
+}
+
+/** Scripts rely on `#{...}` and `unpack({...})` including nil values before the last argument. */
+function keepConstructedLength(tables: Tables): void {
+  const { luaH_setint: setElement, luaH_getn: anyBorder } = tables;
+  tables.luaH_setint = (table: Table, at, value) => {
+    if (at > table.constructed) table.constructed = at;
+    setElement(table, at, value);
+  };
+  tables.luaH_getn = (table) => {
+    const { strong, constructed } = table;
+    const isBorder = constructed > 0 && strong.get(constructed) && !strong.get(constructed + 1);
+    return isBorder ? constructed : anyBorder(table);
   };
 }
 

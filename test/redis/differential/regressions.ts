@@ -71,6 +71,15 @@ export const regressions: Readonly<Record<string, Case>> = {
       return direct(["EVAL", `${table} local r = {} ${drain} return {r, next(t)}`, "0", ..."abc"]);
     }),
   },
+  "lists in scripts end where they do in Lua 5.1": {
+    steps: [
+      "return {#{nil, nil, 3}, #{1, 2, nil, 4, nil, 6}, #{1, 2, nil}}",
+      "local function f(...) return select('#', unpack({...})) end return f(nil, 'a', nil, 'b')",
+      "local t = {1, 2} t[3] = 3 local n = #t t[3] = nil t[2] = nil return {n, #t}",
+      `local t, n = setmetatable({4, 5}, {__index = function() return 0 end}), 0
+       for _, v in ipairs(t) do n = n + v end return n`,
+    ].map((source) => direct(["EVAL", source, "0"])),
+  },
   "scripts publish to shard channels": { steps: [script("SPUBLISH channel message", "PUBLISH a")] },
   "a script returns integers above 2^53 exactly": {
     steps: [script("INCRBY n 4611686018427387904")],
