@@ -23,7 +23,7 @@ for (const { port, pid } of targets) {
   const socket = require("node:net").connect({ host: "127.0.0.1", port, noDelay: true });
   let before;
   const ping = () => { socket.write("PING\\r\\n"); before = cpuMs(); };
-  socket.on("connect", ping).on("data", () => {
+  socket.on("error", () => {}).on("connect", ping).on("data", () => {
     longest[0] = Math.max(longest[0], cpuMs() - before);
     setTimeout(ping, 5);
   });
@@ -56,6 +56,7 @@ const cases: Record<string, Case> = {
     const scores = many(65_000, (at) => [(at * (7907 + round)) % 100_003, `player:${at}`]);
     return [["ZADD", "board", ...scores.flat()]];
   }),
+  multi: repeated(() => [["MULTI"], ...many(17_000, (at) => ["INCR", `{m}${at}`]), ["EXEC"]]),
   async http({ basePort }) {
     const post = async (command: Command, status: number): Promise<void> => {
       const url = `http://127.0.0.1:${basePort + httpOffset}/`;
