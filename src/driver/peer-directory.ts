@@ -35,6 +35,7 @@ export class PeerDirectory {
     if (state.clusterId !== undefined && state.clusterId !== before.clusterId) {
       transport.setCluster(state.clusterId);
     }
+    transport.setLease?.(state.settings.leaseMs);
     if (state.nodes === before.nodes && state.clusterVersion === before.clusterVersion) return;
     this.#tellFar(state);
     for (const { id, address } of state.nodes.values()) {

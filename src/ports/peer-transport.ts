@@ -61,6 +61,8 @@ export type PeerTransport = {
   setAddress(node: NodeId, ...addresses: readonly string[]): void;
   /** Sets whether a node is in another region, so that messages to it should be compressed. */
   setFar?(node: NodeId, isFar: boolean): void;
+  /** Sets the duration of leases. With long ones, a silent peer is disconnected later. */
+  setLease?(ms: number): void;
   /** Bytes sent to a node so far, as they crossed the network. */
   sentBytesTo?(node: NodeId): number;
   /**

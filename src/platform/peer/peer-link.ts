@@ -34,6 +34,8 @@ export type PeerLinkOptions = PeerDialerOptions & {
   readonly offers: () => readonly PeerConnection[];
   /** The most bytes that may wait on both lanes. */
   readonly queueBytesMax: number;
+  /** A peer may pause this long without a failover, so its responses should not be lost either. */
+  readonly leaseMs: () => number;
   readonly metrics: Metrics;
 };
 
@@ -267,7 +269,7 @@ export class PeerLink {
     if (now - this.#sentAt > sendingGapMsMax) this.#unheardSince = undefined;
     this.#sentAt = now;
     this.#unheardSince ??= now;
-    return now - this.#unheardSince > silentMsMax;
+    return now - this.#unheardSince > Math.max(silentMsMax, this.#options.leaseMs());
   }
 
   #drop(lane: PeerLane, reason: string, count: number): void {

@@ -70,6 +70,7 @@ export class TcpPeerTransport implements PeerTransport {
   #receiveGuest: Parameters<PeerTransport["onMeeting"]>[0] = () => "welcome";
   #hearReception: ((by: NodeId, reception: Reception) => void) | undefined;
   #closed = false;
+  #leaseMs = 0;
 
   constructor(options: TcpPeerTransportOptions) {
     this.#options = options;
@@ -99,6 +100,10 @@ export class TcpPeerTransport implements PeerTransport {
     const link = this.#links.get(node);
     if (link === undefined) this.#links.set(node, this.#link(node, addresses));
     else link.look(addresses);
+  }
+
+  setLease(ms: number): void {
+    this.#leaseMs = ms;
   }
 
   setFar(node: NodeId, isFar: boolean): void {
@@ -179,6 +184,7 @@ export class TcpPeerTransport implements PeerTransport {
         });
       },
       queueBytesMax,
+      leaseMs: () => this.#leaseMs,
       isHeard: () => this.#heardOn(peer).length > 0,
       onReception: (reception) => this.#hearReception?.(peer, reception),
       logger,
