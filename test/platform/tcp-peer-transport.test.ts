@@ -669,6 +669,11 @@ it("leaves a connection on which the peer has long not answered, but not one tha
     await talk(a, b, n2);
     vi.advanceTimersByTime(900);
     await talk(a, b, n2);
+    a.transport.setLease(3000);
+    for (let second = 0; second < 2; second++) {
+      vi.advanceTimersByTime(900);
+      await talk(a, b, n2);
+    }
     expect(a.transport.isConnected(n2)).toBe(true);
     vi.advanceTimersByTime(900);
     a.transport.send(n2, "control", raft("is anybody there?"));
