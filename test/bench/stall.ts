@@ -19,7 +19,8 @@ const httpOffset = 100;
 const pinger = `
 const { workerData: { targets, longest } } = require("node:worker_threads");
 for (const { port, pid } of targets) {
-  const cpuMs = () => parseInt(require("node:fs").readFileSync("/proc/" + pid + "/schedstat")) / 1e6;
+  const path = "/proc/" + pid + "/schedstat";
+  const cpuMs = () => parseInt(require("node:fs").readFileSync(path)) / 1e6;
   const socket = require("node:net").connect({ host: "127.0.0.1", port, noDelay: true });
   let before;
   const ping = () => { socket.write("PING\\r\\n"); before = cpuMs(); };
