@@ -65,7 +65,8 @@ export class HotKeys {
    */
   constructor(busyShare: () => number, least = abilityMin) {
     this.#busyShare = busyShare;
-    this.#abilityMin = least;
+    // Weights are divided by it, and must stay finite to be reported.
+    this.#abilityMin = Math.max(least, 0.001);
     this.#ability = least;
   }
 
