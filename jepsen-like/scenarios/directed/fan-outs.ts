@@ -244,8 +244,9 @@ const twoKeysOfOneShard: Directed = {
     const [first, last] = [stage.keyIn(shard, "first"), stage.keyIn(shard, "last")];
     for (const key of [first, last]) stage.set(key);
     stage.runFor(100);
-    // One copy gets everything up to the second key, but not that one. Another node forwards the
-    // keys, so they reach the primary one by one.
+    // One copy gets everything but the message with the last key. Another node forwards the keys,
+    // and there are too many for one batch, so the first is replicated in an earlier message.
+    const between = Array.from({ length: 300 }, (_, at) => utf8(`{${first}}${at}`));
     const bytes = utf8(last);
     const lag = stage.drop({
       to: behind,
@@ -253,7 +254,8 @@ const twoKeysOfOneShard: Directed = {
         message.kind === "append" &&
         [...message.records].some(({ record }) => "key" in record && bytesEqual(record.key, bytes)),
     });
-    const what = { keys: [utf8(first), bytes], wholeNamespace: false, wait: "ALL" } as const;
+    const keys = [utf8(first), ...between, bytes];
+    const what = { keys, wholeNamespace: false, wait: "ALL" } as const;
     const results = beginInvalidation(stage, leader, 2000, what);
     stage.eventually("an answer to an invalidation", () => results.length > 0, 3000);
     const [result] = results;

@@ -142,12 +142,14 @@ const split: Directed = {
     const [key] = pairIn(stage, shard);
     settle(stage);
     primary.longStepMs = 4000;
+    const firstAttemptEnds = stage.now + primary.longStepMs;
     const replies = start(stage, primary, [longIncrement(key)]);
     stage.runFor(50);
     primary.longStepMs = 10;
     stage.split(shard, Math.max(slotOf(utf8(key)), stage.shard(shard).slots.lo + 1));
     const seen = `${replies()} ${run(stage, primary, `GET ${key}`)}`;
     stage.demand(seen === "1 0 1", "I29", `an increment during a split gave ${seen}`);
+    stage.demand(stage.now < firstAttemptEnds, "I22", "the first attempt outlived its epoch");
   },
 };
 
