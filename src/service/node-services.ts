@@ -32,7 +32,7 @@ import { OrderedRequests } from "./ordered-requests.js";
 import { Flushes } from "./origin/flushes.js";
 import { OriginCache } from "./origin/origin-cache.js";
 import { OriginWorkers, type WorkerView } from "./origin/origin-workers.js";
-import { MeteredCache } from "./traffic/metered-cache.js";
+import { MeteredCache, meteredInvalidations } from "./traffic/metered-cache.js";
 import { RequestMeter } from "./traffic/request-meter.js";
 
 export type NodeServicesOptions = {
@@ -69,7 +69,7 @@ export function createNodeServices<Worker extends WorkerView>(
     hasKeys: (...question) => hasKeys(keys, ...question),
   });
   const shards = new CacheService(dataNode, admin);
-  const invalidations = new InvalidationService(dataNode, shards);
+  const shardInvalidations = new InvalidationService(dataNode, shards);
   const ordered = new OrderedRequests(dataNode, shards, timers);
   const origins = createOriginServices<Worker>(node, new OneSlotCache(ordered, slots));
   const withOrigins = new OriginCache({ ...origins, clock }, namespaces);
@@ -86,6 +86,7 @@ export function createNodeServices<Worker extends WorkerView>(
   const policies = new Policies({ ...backend, hasKeys: (...query) => hasKeys(keys, ...query) });
   const imported = { gate, clock, timers, map };
   const cache = new ImportedCache(withOrigins, imported);
+  const invalidations = importedInvalidations(shardInvalidations, gate);
   const meter = new RequestMeter((namespace) => namespaces().has(namespace));
   return {
     slots,
@@ -93,17 +94,14 @@ export function createNodeServices<Worker extends WorkerView>(
     origins,
     backend: { ...backend, policies },
     meter,
-    data: {
-      cache,
-      imports: gate,
-      invalidations: importedInvalidations(invalidations, gate),
-      keys: importedKeys(keys, imported),
-    },
+    data: { cache, imports: gate, invalidations, keys: importedKeys(keys, imported) },
     connect: (): ClientConnection => new ClientConnection(shards, slots),
     /** `data.cache` and its fast path, with requests counted under the name of a listener. */
     cacheFor: (listener: string): ClientCache =>
       new MeteredCache(cache, meter.door(listener), clock),
     fastPathFor: (listener: string): FastPath => new FastPath(dataNode, meter.door(listener)),
+    invalidationsFor: (listener: string) =>
+      meteredInvalidations(invalidations, meter.door(listener), clock),
   };
 }
 

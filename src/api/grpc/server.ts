@@ -12,8 +12,7 @@ import { limits } from "../../model/limits.js";
 import { openWindow } from "../../platform/peer/peer-window.js";
 import type { TcpPeerTransport } from "../../platform/peer/tcp-peer-transport.js";
 import type { TlsListener } from "../../platform/tls-listener.js";
-import { MeteredCache, meteredInvalidations } from "../../service/traffic/metered-cache.js";
-import type { RequestMeter } from "../../service/traffic/request-meter.js";
+import type { NodeServices } from "../../service/node-services.js";
 import { acceptCall, withFrames } from "../../stream/grpc-stream.js";
 import type { AccessGuard } from "../admission/guard.js";
 import { adminHandlers, type NodeBackend } from "./admin/admin-handlers.js";
@@ -26,7 +25,6 @@ import { listLinksHandler, traceHandler } from "./invalidate-translation.js";
 import { NodeRelay, type RelayBackend } from "./node-relay.js";
 import { type OriginBackend, OriginStreams } from "./origin-streams.js";
 import { FrameListener, type StreamHandler } from "./session/frame-listener.js";
-import type { RequestStreamBackend } from "./session/request-stream.js";
 import { RequestStreams } from "./session/request-streams.js";
 import { SharedPort } from "./shared-port.js";
 import { invalidationServiceWithFrames, SubscribeStreams } from "./subscribe-streams.js";
@@ -36,16 +34,16 @@ import { type CallContext, tolerant } from "./unary.js";
 
 export type GrpcServerOptions = {
   readonly context: CallContext;
-  readonly cache: CacheBackend & Pick<RequestStreamBackend, "connect">;
-  /** The short cut of request streams. */
-  readonly plain: RequestStreamBackend["plain"];
+  readonly cache: Pick<CacheBackend, "keys" | "region" | "map">;
+  readonly services: Pick<
+    NodeServices,
+    "cacheFor" | "connect" | "fastPathFor" | "invalidationsFor"
+  >;
   readonly topology: TopologyBackend;
   readonly admin: NodeBackend;
   readonly origins: OriginBackend;
   readonly imports: ImportBackend;
   readonly relay: RelayBackend;
-  /** Counts the clients' requests. */
-  readonly meter: RequestMeter;
   readonly transport: Pick<TcpPeerTransport, "accept">;
 };
 
@@ -99,24 +97,22 @@ export class GrpcServer {
   readonly #relay: NodeRelay;
 
   constructor(options: GrpcServerOptions) {
-    const { context, transport, meter } = options;
-    const through = (door: string) => {
-      return new MeteredCache(options.cache.cache, meter.door(door), context.clock);
-    };
-    const backend = { ...options.cache, cache: through("session"), plain: options.plain };
-    this.#requestStreams = new RequestStreams(context, { ...backend, self: options.topology.self });
-    this.#subscribers = new SubscribeStreams(context, options.cache.invalidations.subscriptions);
+    const { context, transport, services } = options;
+    const invalidations = services.invalidationsFor("grpc");
+    this.#requestStreams = new RequestStreams(context, {
+      ...options.cache,
+      cache: services.cacheFor("session"),
+      plain: services.fastPathFor("session"),
+      connect: services.connect,
+      self: options.topology.self,
+    });
+    this.#subscribers = new SubscribeStreams(context, invalidations.subscriptions);
     this.#origins = new OriginStreams(context, options.origins);
     this.#imports = new ImportStreams(context, options.imports);
     this.#server = new Server(serverOptions);
     this.#relay = new NodeRelay(options.relay);
     const server = behind(this.#server, context.guard, this.#relay);
-    const invalidations = meteredInvalidations(
-      options.cache.invalidations,
-      meter.door("grpc"),
-      context.clock,
-    );
-    const single = { ...options.cache, cache: through("grpc"), invalidations };
+    const single = { ...options.cache, cache: services.cacheFor("grpc"), invalidations };
     const serveRequests: StreamHandler = (stream, caller) =>
       this.#requestStreams.accept(stream, caller);
     const servePeer: StreamHandler = (stream, caller) =>
@@ -131,7 +127,7 @@ export class GrpcServer {
     );
     const admin = adminHandlers(context, options.admin);
     server.addService(tolerant(adminServiceDefinition), admin);
-    const items = cacheHandlers(context, { ...single, cache: through("http") });
+    const items = cacheHandlers(context, { ...single, cache: services.cacheFor("http") });
     const { listNamespaces } = adminServiceDefinition;
     this.overHttp = [
       apiService(context.guard, cacheServiceDefinition, items),
@@ -139,8 +135,8 @@ export class GrpcServer {
     ];
     server.addService(invalidationServiceWithFrames, {
       subscribe: this.#subscribers.accept,
-      trace: traceHandler(context, options.cache.invalidations.receipts),
-      listLinks: listLinksHandler(context, options.cache.invalidations.subscriptions.links),
+      trace: traceHandler(context, invalidations.receipts),
+      listLinks: listLinksHandler(context, invalidations.subscriptions.links),
     });
     server.addService(tolerant(originServiceDefinition), {
       ...this.#origins.handlers,

@@ -140,7 +140,7 @@ async function compose(
   const node = new NodeDriver({ ...options, process });
   const serviceOptions = { pid: ownPid, splitAbove: config.splitAbove };
   const services = createNodeServices<messages.v1.OriginWorker>(node, serviceOptions);
-  const { shards: cache, origins, backend, meter, data, connect } = services;
+  const { shards: cache, origins, backend, meter, data } = services;
   const guard = guardOf(tls, node, { logger, metrics });
   const bounds = new RateLimiters(config.rates, systemClock);
   const redis = redisListener(config, services, { node, guard, bounds, tls, logger });
@@ -150,9 +150,8 @@ async function compose(
   const grpc = new GrpcServer({
     context: { clock: systemClock, logger, guard, bounds },
     transport,
-    cache: { ...data, connect, region: config.region, map: () => node.map() },
-    meter,
-    plain: services.fastPathFor("session"),
+    cache: { keys: data.keys, region: config.region, map: () => node.map() },
+    services,
     topology: topologyOf(node),
     admin: { ...backend, inspector, rejections, reload: () => reload.run() },
     origins,
