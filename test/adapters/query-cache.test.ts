@@ -1,11 +1,10 @@
 // Cached queries when something is away, has begun again, or is too large: reports of other caches
 // for ORMs, tried here.
 import { Kysely, PostgresDialect } from "kysely";
-import pg from "pg";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { holdfastCache } from "../../src/adapters/kysely.js";
 import { eventually } from "../eventually.js";
-import { noPostgres, postgresPrograms } from "../origin/own-postgres.js";
+import { crashTolerantPool, noPostgres, postgresPrograms } from "../origin/own-postgres.js";
 import { QueryScene } from "./query-scene.js";
 
 const isMissing = postgresPrograms() === undefined;
@@ -32,8 +31,7 @@ describe.skipIf(isMissing)("cached queries", () => {
   let scene: QueryScene;
   let db: Kysely<Tables>;
   const open = (url: string, more = {}) => {
-    const pool = new pg.Pool({ connectionString: url, max: 4 });
-    pool.on("error", () => undefined);
+    const pool = crashTolerantPool({ connectionString: url, max: 4 });
     const dialect = new PostgresDialect({ pool });
     return new Kysely<Tables>({
       dialect: holdfastCache(scene.cache, dialect, { ...scene.options, ...more }),

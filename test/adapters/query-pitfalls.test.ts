@@ -17,7 +17,7 @@ import { DatabaseSession } from "../../src/adapters/query/database-session.js";
 import { PrismaTables } from "../../src/adapters/query/prisma-models.js";
 import { changesSettings, mayWrite } from "../../src/adapters/query/sql-words.js";
 import { eventually } from "../eventually.js";
-import { noPostgres, postgresPrograms } from "../origin/own-postgres.js";
+import { crashTolerantPool, noPostgres, postgresPrograms } from "../origin/own-postgres.js";
 import { newPrisma } from "./prisma-client.js";
 import { prismaTables } from "./prisma-queries.js";
 import { QueryScene } from "./query-scene.js";
@@ -50,7 +50,7 @@ describe.skipIf(isMissing)("pitfalls of cached queries", () => {
   let scene: QueryScene;
   const pools: pg.Pool[] = [];
   const newPool = () => {
-    pools.push(new pg.Pool({ connectionString: scene.postgres.url, max: 2 }));
+    pools.push(crashTolerantPool({ connectionString: scene.postgres.url, max: 2 }));
     return pools.at(-1) as pg.Pool;
   };
   const newDrizzle = () => drizzle(newPool(), { cache: holdfastCache(scene.cache, scene.options) });
@@ -279,13 +279,13 @@ describe.skipIf(isMissing)("pitfalls of cached queries", () => {
 
   it("serves an expired result within its grace while the database is away", async () => {
     const pool = newPool();
-    pool.on("error", () => undefined);
     const query = newKysely(pool).selectFrom("items").select("id").where("id", "=", 8);
     const run = () => through(query, { ttl: "1ms", grace: "1h" });
     await eventually(async () => expect(await outcomeOf(run)).toMatch(/^(?:miss|hit)$/));
     await eventually(async () => expect(await outcomeOf(run)).toBe("miss"));
     await eventually(() => expect(pool.idleCount).toBe(pool.totalCount));
-    for (const one of pools) one.on("error", () => undefined);
+    const inUse = await pool.connect();
+    onTestFinished(() => inUse.release());
     await scene.postgres.crash();
     for (let turn = 0; turn < 5; turn++) expect(await run()).toEqual([{ id: 8 }]);
   });

@@ -32,6 +32,12 @@ export function postgresPrograms(): string | undefined {
 /** Said where a test or program needs the server and there is none. */
 export const noPostgres = "PostgreSQL is not installed (apt-get install postgresql)";
 
+/** A pool whose server may crash. A connection that is in use emits its error itself. */
+export function crashTolerantPool(config: pg.PoolConfig): pg.Pool {
+  const ignore = () => undefined;
+  return new pg.Pool(config).on("error", ignore).on("connect", (one) => one.on("error", ignore));
+}
+
 /** The user that runs the server. */
 function runner(): { readonly uid: number; readonly gid: number } | undefined {
   if (process.getuid?.() !== 0) return undefined;
