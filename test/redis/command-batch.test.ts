@@ -68,6 +68,18 @@ it("returns to the batch after the general path has modified an item", async () 
   expect(commit).toHaveReturnedWith(true);
 });
 
+it.each<[...Request]>([
+  ["INCR", "tagged"],
+  ["APPEND", "tagged", 1],
+  ["EVAL", "return redis.call('INCR', KEYS[1])", 1, "tagged"],
+])("keeps the tags of an item that %s modifies", async (...request) => {
+  using client = open();
+  expect(await client.call("HOLDFAST.SET", "tagged", 1, "TAGS", "kept")).toBe("OK");
+  expect(await client.pipeline([request])).toEqual([2]);
+  expect(await client.call("HOLDFAST.INVALIDATE", "TAG", "kept")).toBe("OK");
+  expect(await client.call("GET", "tagged")).toBeNull();
+});
+
 const hour = 3600;
 /** What a script does after its first write. Only the first two can succeed in a batch. */
 const endings = [
@@ -125,7 +137,7 @@ function requestsOf(random: Random): Request[] {
       ["TTL", text],
       random.pick<Request>([
         ["HOLDFAST.SET", text, n, "TAGS", "tag"],
-        ["HOLDFAST.INVALIDATE", "tag"],
+        ["HOLDFAST.INVALIDATE", "TAG", "tag"],
         ["DEL", any],
       ]),
     ]);
