@@ -91,6 +91,14 @@ export const memoryMutants: readonly Mutant[] = [
     test: "test/cache/room-plan.test.ts",
   },
   {
+    name: "removed-replica-keeps-memory",
+    rule: "§7 a removed replica is dropped at once if its node is short of memory",
+    at: "removed-replica-yields-memory",
+    change: valued("false"),
+    scenarios: ["move-off-a-full-node"],
+    seedsMax: 5,
+  },
+  {
     name: "room-is-made-in-vain",
     rule: "§C2 nothing is evicted for a replica that cannot fit",
     at: "no-room-for-the-hopeless",

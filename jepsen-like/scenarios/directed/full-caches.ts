@@ -299,7 +299,27 @@ const onlyWithTtl: Directed = {
   },
 };
 
+const moveOffFullNode: Directed = {
+  name: "move-off-a-full-node",
+  rule: "§7 a removed replica is dropped at once if its node is short of memory",
+  knobs: { nodes: 4, voters: 3, shards: 4, settings: twoCopies, lastNodeBytes: mib },
+  script(stage) {
+    create(stage, "pages", pool);
+    const small = stage.node(4);
+    const moved = shardLedBy(stage, small);
+    write(stage, { namespace: "pages", count: perMib, shards: [moved] });
+    const target = stage.others(small).find((node) => !shardsOn(stage, node).includes(moved));
+    stage.move(moved, target ?? small);
+    stage.until("the end of the move", () => !shardsOn(stage, small).includes(moved));
+    const begun = stage.cluster.scheduler.now;
+    write(stage, { namespace: "pages", count: 16, shards: shardsOn(stage, small) });
+    const ms = stage.cluster.scheduler.now - begun;
+    stage.demand(ms < stage.settings.leaseMs, "I22", `writes waited ${ms} ms for memory`);
+  },
+};
+
 export const fullCacheScenarios: readonly Directed[] = [
+  moveOffFullNode,
   readsSurviveFailover,
   unheardGrant,
   silentNode,

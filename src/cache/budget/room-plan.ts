@@ -77,6 +77,8 @@ export type RoomPlan = {
   readonly evictsFrom: number;
   readonly isFull: boolean;
   readonly evictsFixed: boolean;
+  /** Whether writes or fills are short of memory, even if evictions are not the remedy. */
+  readonly isShort: boolean;
   /** Replicas whose filling must wait for room. */
   readonly paused: readonly ShardId[];
   /** Those of them that cannot fit, and therefore limit no write. */
@@ -112,7 +114,8 @@ export function planRoom(whole: RoomBasis): RoomPlan {
   const largestWrite = Math.max(0, free + pool + fixed);
   const needs = claimants.map(({ wanted }) => (wanted <= largestWrite ? wanted : 0));
   const stuck = sum(claimants, ({ held, isSilent }) => (isSilent ? held : 0));
-  const isFull = free - stuck - sum(needs, (bytes) => bytes) < capacity * fullPart;
+  const fullBelow = capacity * fullPart + stuck + sum(needs, (bytes) => bytes);
+  const isFull = free < fullBelow;
   const grantable = free - unexplainedBytes(basis, counted);
   const spare = Math.max(0, grantable - capacity * fullPart) / Math.max(1, 2 * claimants.length);
   const evictsFrom = isFull ? 0 : free < capacity * nearlyFullPart ? Math.ceil(spare) : capacity;
@@ -144,6 +147,7 @@ export function planRoom(whole: RoomBasis): RoomPlan {
     evictsFrom,
     isFull,
     evictsFixed,
+    isShort: grantable < fullBelow || paused.length > 0,
     paused,
     rejected: rejected.map(({ shard }) => shard),
     shed,

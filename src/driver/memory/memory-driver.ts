@@ -43,6 +43,8 @@ export class MemoryDriver {
   readonly allowances = new Allowances();
   /** Whether a grant has come since the writes that wait were last tried. */
   isRoomGranted = false;
+  /** See {@link RoomPlan.isShort}. */
+  isShort = false;
   readonly #options: MemoryDriverOptions;
   readonly #drivers: ReadonlyMap<ShardId, ShardDriver>;
   readonly #reads: ReadSharing;
@@ -123,6 +125,7 @@ export class MemoryDriver {
     if (!this.#grants.isStale) return;
     const plan = this.#grants.settle(this.#contents(), now);
     this.#show(plan);
+    this.isShort = plan.isShort;
     for (const shard of plan.shed) {
       const driver = this.#drivers.get(shard);
       if (driver?.replica.shed(now)) this.#options.drainSoon(driver);

@@ -386,7 +386,10 @@ export class ShardTable {
     this.#quietTicks = 0;
     this.isAtRest = isAtRest && !this.#reclaimer.isBusy && !this.room.isBusy;
     this.#reports.events.tick(now);
-    for (const [shard, at] of this.#dropAt) if (at <= now) this.#drop(shard);
+    // No primary can evict from a removed replica, so writes would wait until it is dropped.
+    // ⚑ removed-replica-yields-memory
+    const isUrgent = this.memory.isShort;
+    for (const [shard, at] of this.#dropAt) if (isUrgent || at <= now) this.#drop(shard);
   }
 
   /** Carries out the effects of all copies. */
