@@ -2,6 +2,7 @@
 // when it evicts. Each function matches the general path or declines; the fuzzer compares the two.
 // Hot path: bench:mix.
 
+import { tagsProblem } from "../model/argument-check.js";
 import { hasKeptFields } from "../model/data-record.js";
 import type { Sequence } from "../model/ids.js";
 import { limits } from "../model/limits.js";
@@ -13,7 +14,7 @@ import type { Demand } from "./budget/demand.js";
 import { hasNodeRoom } from "./budget/node-room.js";
 import { nothing } from "./budget/shared-budget.js";
 import { type Handle, none } from "./eviction/item-access.js";
-import { plainFootprint } from "./footprint.js";
+import { footprintOf, plainFootprint } from "./footprint.js";
 import type { Namespace } from "./namespace.js";
 import type { ShardState } from "./shard-state.js";
 import { type DraftPages, storedPages } from "./write/step-pages.js";
@@ -62,11 +63,13 @@ export function decidePlain(state: ShardState, item: PlainItem): readonly Evicti
   if (config.ttlGraceMs > 0 || valueLength > limits.valueBytesMax) return undefined;
   if (item.clientId !== noClient && !state.dedupe.isNew(item)) return undefined;
   const present = findPlain(state, namespace, item);
-  // Something of the present item must stay: a source's version, or a dirty value.
-  if (present !== none && (hasMetadata(state, present) || state.isDirty(namespace, present))) {
-    return undefined;
-  }
-  const bytes = plainFootprint(keyLength + valueLength);
+  const { tags } = item;
+  const isTagged = tags.length > 0;
+  if (isTagged && !areValidAndDistinct(tags)) return undefined;
+  if (present !== none && !isReplaceable(state, namespace, present, isTagged)) return undefined;
+  const bytes = isTagged
+    ? footprintOf({ key: keyLength, value: valueLength, tags, rare: false })
+    : plainFootprint(keyLength + valueLength);
   if (namespace.budget.wanted !== nothing || !namespace.admits(bytes)) return undefined;
   const evictions =
     namespace.hasSpare(bytes) && hasNodeRoom(state, namespace, bytes)
@@ -82,16 +85,32 @@ export function decidePlain(state: ShardState, item: PlainItem): readonly Evicti
   let sequence = last + 1;
   for (let i = 0; i < evictions.length; i++) if (evictions[i]?.shard === state.shard) sequence++;
   item.sequence = sequence as Sequence;
-  const isSameSize = present !== none && state.items.isSameSize(present, item);
+  const isSameSize = present !== none && !isTagged && state.items.isSameSize(present, item);
   // Making room may move items, so only this handle stays valid.
   item.replaces = isSameSize ? present : none;
   const isRoom = isSameSize || state.memory.keepRoom(keyLength, item, item.sequence);
   return isRoom ? evictions : undefined;
 }
 
-/** Extras may also hold just an old stamp, as those of most items that a step has modified. */
-function hasMetadata({ items }: ShardState, item: Handle): boolean {
-  return items.hasExtras(item) && (items.isTagged(item) || hasKeptFields(items.kept(item)));
+function areValidAndDistinct(tags: readonly string[]): boolean {
+  return tagsProblem(tags) === undefined && tags.every((tag, at) => tags.indexOf(tag) === at);
+}
+
+/**
+ * False if something of the present item may have to stay: a source's version, a dirty value, or
+ * the tags of an item that a Redis command changes.
+ */
+function isReplaceable(
+  state: ShardState,
+  namespace: Namespace,
+  present: Handle,
+  hasOwnTags: boolean,
+): boolean {
+  const { items } = state;
+  if (state.isDirty(namespace, present)) return false;
+  if (!items.hasExtras(present)) return true;
+  // Extras may also hold just an old stamp, as those of most items that a step has modified.
+  return (hasOwnTags || !items.isTagged(present)) && !hasKeptFields(items.kept(present));
 }
 
 function demandOf(state: ShardState, item: PlainItem, bytes: number, present: Handle): Demand {
@@ -110,6 +129,7 @@ function demandOf(state: ShardState, item: PlainItem, bytes: number, present: Ha
  * nothing, for any other.
  */
 export function applyInPlace(state: ShardState, item: PlainItem): boolean {
+  if (item.tags.length > 0) return false;
   const namespace = namespaceOfPlain(state, item);
   if (namespace === undefined || state.leases.size > 0) return false;
   let present = item.replaces;

@@ -109,6 +109,7 @@ const itemFields = {
 export const rareFields = sparse(itemFields);
 /** The flags of the two that are not so rare, for those who write and read them by hand. */
 export const expiryBit = 1;
+export const tagsBit = 2;
 export const insyncBit = 16;
 export type RareFields = ValueOf<typeof rareFields>;
 

@@ -1,4 +1,4 @@
-// The fast path's representation of a get, or of a set without conditions, tags or other rare
+// The fast path's representation of a get, or of a set without conditions or other rare
 // fields. Key and value stay in the frame's buffer, and one reused object serves as request and
 // record, so nothing is allocated. Hot path: bench:mix.
 
@@ -8,7 +8,7 @@ import type { SetRequest, TtlChoice } from "./data-request.js";
 import type { ClientId, NamespaceId, Sequence, ShardTime } from "./ids.js";
 import type { WriteConcern } from "./namespace-config.js";
 
-const noTags: readonly string[] = [];
+export const noTags: readonly string[] = [];
 const storedForGood: MutationOutcome = { status: "STORED", value: 0, expiresAt: 0 as ShardTime };
 const always = { kind: "none" } as const;
 
@@ -30,6 +30,7 @@ export class PlainItem implements SetRecord, Dedupe {
 
   // What a client asks for.
   ttl: TtlChoice = "default";
+  tags = noTags;
   ttlJitterPct: number | undefined = undefined;
   writeConcern: WriteConcern | undefined = undefined;
   clientId = noClient;
@@ -73,7 +74,7 @@ export class PlainItem implements SetRecord, Dedupe {
       value,
       ttl,
       ttlJitterPct,
-      tags: noTags,
+      tags: this.tags,
       graceMs: undefined,
       condition: always,
       writeConcern,
@@ -112,10 +113,6 @@ export class PlainItem implements SetRecord, Dedupe {
 
   get kind(): "set" {
     return "set";
-  }
-
-  get tags(): readonly string[] {
-    return noTags;
   }
 
   get graceMs(): number {

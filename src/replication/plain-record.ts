@@ -2,11 +2,12 @@
 // stream-record.ts; a test compares them. Hot path: bench:sdk.
 
 import { copyRange, rangesEqual } from "../base/byte-ranges.js";
-import { InternedTexts } from "../base/bytes.js";
-import { expiryBit, insyncBit } from "../model/data-record.js";
+import { InternedTexts, utf8, utf8In } from "../base/bytes.js";
+import { tagsProblem } from "../model/argument-check.js";
+import { expiryBit, insyncBit, tagsBit } from "../model/data-record.js";
 import type { ClientId, NamespaceId, Sequence, ShardTime } from "../model/ids.js";
 import { limits } from "../model/limits.js";
-import { noClient, PlainItem } from "../model/plain-item.js";
+import { noClient, noTags, PlainItem } from "../model/plain-item.js";
 
 /** The position of "set" among the kinds of record. */
 const setCode = 3;
@@ -24,7 +25,9 @@ const clients = new InternedTexts();
 /** The most bytes that {@link writePlain} needs. */
 export function roomForPlain(item: PlainItem): number {
   if (item.recordEnd > 0) return item.recordEnd - item.recordAt;
-  const contents = item.keyEnd - item.keyAt + item.valueEnd - item.valueAt;
+  let contents = item.keyEnd - item.keyAt + item.valueEnd - item.valueAt;
+  // Two bytes for the length, and up to three for each UTF-16 unit.
+  if (item.tags.length > 0) for (const tag of item.tags) contents += 2 + 3 * tag.length;
   return fieldBytesMax + contents + item.clientEnd - item.clientAt;
 }
 
@@ -46,14 +49,26 @@ export function writePlain(to: DataView, start: number, item: PlainItem): number
   at = putSmall(to, at + keyLength, valueLength);
   copyRange(to, at, view, valueAt, valueLength);
   at = putLarge(to, at + valueLength, item.stamp);
-  to.setUint8(at++, (expiresAt === 0 ? 0 : expiryBit) | (item.insync ? insyncBit : 0));
+  const tagged = item.tags.length === 0 ? 0 : tagsBit;
+  to.setUint8(at++, (expiresAt === 0 ? 0 : expiryBit) | tagged | (item.insync ? insyncBit : 0));
   if (expiresAt !== 0) {
     to.setFloat64(at, expiresAt, true);
     at += 8;
   }
+  if (tagged !== 0) at = putTags(to, at, item.tags);
   const hasClient = item.clientId !== noClient;
   to.setUint8(at++, hasClient ? 1 : 0);
   return hasClient ? putOutcome(to, at, item) : at;
+}
+
+function putTags(to: DataView, start: number, tags: readonly string[]): number {
+  let at = putSmall(to, start, tags.length);
+  for (const tag of tags) {
+    const bytes = utf8(tag);
+    at = putSmall(to, at, bytes.length);
+    for (let i = 0; i < bytes.length; i++) to.setUint8(at++, bytes[i] ?? 0);
+  }
+  return at;
 }
 
 function putOutcome(to: DataView, start: number, item: PlainItem): number {
@@ -123,9 +138,11 @@ export class PlainReader {
     item.valueEnd = this.#skip(valueLength);
     item.stamp = this.#varint() as Sequence;
     const flags = bytes[this.#at++] ?? 0xff;
-    if ((flags & ~(expiryBit | insyncBit)) !== 0) return undefined;
+    if ((flags & ~(expiryBit | tagsBit | insyncBit)) !== 0) return undefined;
     item.insync = (flags & insyncBit) !== 0;
     item.expiresAt = ((flags & expiryBit) === 0 ? 0 : this.#float()) as ShardTime;
+    item.tags = noTags;
+    if ((flags & tagsBit) !== 0 && !this.#readTags(item)) return undefined;
     const hasClient = bytes[this.#at++];
     if (hasClient === 0) item.clientId = noClient;
     else if (hasClient !== 1 || !this.#readOutcome(item)) return undefined;
@@ -140,6 +157,21 @@ export class PlainReader {
     const item = items[this.#used++] ?? new PlainItem();
     if (this.#used > items.length && items.length < reusedMax) items.push(item);
     return item;
+  }
+
+  /** False = they are malformed, or beyond a limit. */
+  #readTags(item: PlainItem): boolean {
+    const count = this.#varint();
+    if (count === 0 || count > limits.tagsPerItemMax) return false;
+    const tags: string[] = [];
+    while (tags.length < count) {
+      const length = this.#varint();
+      const end = this.#skip(length);
+      if (length < 0 || end > this.#bytes.length) return false;
+      tags.push(utf8In(this.#bytes, end - length, end));
+    }
+    item.tags = tags;
+    return tagsProblem(tags) === undefined;
   }
 
   /** False = it is not the outcome of a plain set. */

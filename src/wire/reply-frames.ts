@@ -1,10 +1,10 @@
-// Hand-written codec for the common results in a SessionResponse: hits, misses and stored writes.
+// Hand-written codec for the common results in a SessionResponse: hits, misses and writes.
 // Results with rare fields use the generated code, which has the same encoding.
 // Hot path: bench:sdk.
 
 import { viewOf } from "../base/byte-ranges.js";
 import type { FrameReader } from "./frame-reader.js";
-import { type FrameWriter, putUint } from "./frame-writer.js";
+import { type FrameWriter, putUint, varintLength } from "./frame-writer.js";
 
 /** The field numbers of SessionResult that identify a result; 0 = none. */
 export const resultField = {
@@ -106,6 +106,69 @@ export function writeStored(
   view.setUint16(start, 0x0a00 | (at - start - 2));
   view.setUint16(inner, 0x1a00 | (at - inner - 2));
   to.extendTo(at);
+}
+
+/** The position of the shard that a result reflects. */
+type Fence = { readonly shard: number; readonly epoch: number; readonly sequence: number };
+
+/** Room for the results below. It is less than 128, so each of their lengths takes one byte. */
+const fencedBytesMax = 112;
+
+export function writeDeleted(
+  to: FrameWriter,
+  tag: number,
+  reply: { readonly existed: boolean; readonly achieved: number; readonly fence: Fence },
+): void {
+  const view = to.reserve(fencedBytesMax);
+  const inner = putUint(view, to.length + 2, 0x08, tag);
+  let at = putUint(view, inner + 2, 0x08, reply.existed ? 1 : 0);
+  at = putUint(view, at, 0x10, reply.achieved);
+  at = putFence(view, at, 0x2a, reply.fence);
+  to.extendTo(enclose(view, to.length, 0x0a, enclose(view, inner, 0x22, at)));
+}
+
+/** Writes the result of a fill whose value was stored. */
+export function writeFilled(
+  to: FrameWriter,
+  tag: number,
+  reply: { readonly version: number; readonly achieved: number; readonly fence: Fence },
+): void {
+  const view = to.reserve(fencedBytesMax);
+  const inner = putUint(view, to.length + 2, 0x08, tag);
+  let at = putUint(view, inner + 2, 0x08, resultStatus.stored);
+  at = putUint(view, at, 0x10, reply.version);
+  at = putUint(view, at, 0x18, reply.achieved);
+  at = putFence(view, at, 0x32, reply.fence);
+  to.extendTo(enclose(view, to.length, 0x0a, enclose(view, inner, 0x3a, at)));
+}
+
+/** Writes a miss that grants a load lease. The token is its nonzero stamp as a varint. */
+export function writeLeased(
+  to: FrameWriter,
+  tag: number,
+  { stamp, leaseMs }: { readonly stamp: number; readonly leaseMs: number },
+  fence: Fence,
+): void {
+  const view = to.reserve(fencedBytesMax);
+  const inner = putUint(view, to.length + 2, 0x08, tag);
+  const lease = putUint(view, inner + 2, 0x08, resultStatus.miss);
+  view.setUint8(lease + 2, 0x0a);
+  let at = putUint(view, lease + 3, varintLength(stamp), stamp);
+  at = putUint(view, at, 0x10, stamp);
+  at = enclose(view, lease, 0x42, putUint(view, at, 0x18, leaseMs));
+  at = putFence(view, putUint(view, at, 0x48, stamp), 0x6a, fence);
+  to.extendTo(enclose(view, to.length, 0x0a, enclose(view, inner, 0x12, at)));
+}
+
+function putFence(to: DataView, start: number, key: number, fence: Fence): number {
+  const at = putUint(to, putUint(to, start + 2, 0x08, fence.shard), 0x10, fence.epoch);
+  return enclose(to, start, key, putUint(to, at, 0x18, fence.sequence));
+}
+
+/** Writes the key and the length of a short message into its first two bytes. Returns `end`. */
+function enclose(to: DataView, start: number, key: number, end: number): number {
+  to.setUint16(start, (key << 8) | (end - start - 2));
+  return end;
 }
 
 /** One result in a frame. The object is reused. */

@@ -1,8 +1,9 @@
-// Hand-written codec for the gets and sets in a SessionRequest. Other operations, and those with
+// Hand-written codec for the common operations in a SessionRequest. The others, and those with
 // rare fields, use the generated code, which has the same encoding; for simple sets it would cost
 // the primary an eighth more CPU time. Hot path: bench:sdk.
 
 import { copyRange, emptyView, viewOf } from "../base/byte-ranges.js";
+import { utf8In } from "../base/bytes.js";
 import type { FrameReader } from "./frame-reader.js";
 import { type FrameWriter, putPadded, putUint, varintLength } from "./frame-writer.js";
 
@@ -237,6 +238,8 @@ export class OperationFrame {
   }
 }
 
+const noTags: string[] = [];
+
 /** The fields of a read or a write in a frame. The object is reused. */
 export class ItemFrame {
   namespaceAt = 0;
@@ -265,6 +268,11 @@ export class ItemFrame {
   clientIdEnd = 0;
   requestSeq = 0;
   ackedUpTo = 0;
+  /** A new array for each operation that has tags. */
+  tags = noTags;
+  /** The lease token of a fill. */
+  tokenAt = 0;
+  tokenEnd = 0;
 
   /**
    * Reads the GetRequest that ends at `end`. Returns false when it has a rare field.
@@ -297,28 +305,57 @@ export class ItemFrame {
   /** The same for a SetRequest. @throws {FrameError} when it is malformed */
   readSet(from: FrameReader, end: number): boolean {
     this.#begin();
+    let isCommon = true;
+    while (isCommon && from.at < end) {
+      const key = from.varint();
+      if (key === 0x0a) this.#namespace(from, end);
+      else if (key === 0x12) this.#key(from, end);
+      else if (key === 0x1a) this.#value(from, end);
+      else if (key === 0x20 || key === 0x28) isCommon = this.#ttl(from, key === 0x20);
+      else if (key === 0x50) this.writeConcern = from.varint();
+      else if (key === 0x58) this.loadStamp = from.varint();
+      else if (key === 0x62) this.#clientId(from, end);
+      else if (key === 0x68) this.requestSeq = from.varint();
+      else if (key === 0x70) this.ackedUpTo = from.varint();
+      else if (key === 0x78) this.epoch = from.varint();
+      else isCommon = key === 0x3a && this.#tag(from, end);
+    }
+    if (isCommon) from.ended(end);
+    return isCommon;
+  }
+
+  /** The same for a FillRequest with a value. @throws {FrameError} when it is malformed */
+  readFill(from: FrameReader, end: number): boolean {
+    this.#begin();
+    this.tokenAt = 0;
+    this.tokenEnd = 0;
+    let isCommon = true;
+    while (isCommon && from.at < end) {
+      const key = from.varint();
+      if (key === 0x0a) this.#namespace(from, end);
+      else if (key === 0x12) this.#key(from, end);
+      else if (key === 0x1a) this.#token(from, end);
+      else if (key === 0x22) this.#value(from, end);
+      else if (key === 0x38 || key === 0x40) isCommon = this.#ttl(from, key === 0x38);
+      else if (key === 0x60) this.writeConcern = from.varint();
+      else if (key === 0x6a) this.#clientId(from, end);
+      else if (key === 0x70) this.requestSeq = from.varint();
+      else if (key === 0x78) this.ackedUpTo = from.varint();
+      else if (key === 0x80) this.epoch = from.varint();
+      else isCommon = key === 0x52 && this.#tag(from, end);
+    }
+    if (isCommon) from.ended(end);
+    return isCommon && this.valueEnd !== 0;
+  }
+
+  /** The same for a DeleteRequest. @throws {FrameError} when it is malformed */
+  readDelete(from: FrameReader, end: number): boolean {
+    this.#begin();
     while (from.at < end) {
       const key = from.varint();
       if (key === 0x0a) this.#namespace(from, end);
       else if (key === 0x12) this.#key(from, end);
-      else if (key === 0x1a) {
-        this.valueEnd = from.end(end);
-        this.valueAt = from.at;
-        from.at = this.valueEnd;
-      } else if (key === 0x20 || key === 0x28) {
-        const ttl = from.varint();
-        // An explicit default value differs from an absent field.
-        if (ttl === 0) return false;
-        this.ttlMs = key === 0x20 ? ttl : -1;
-      } else if (key === 0x50) this.writeConcern = from.varint();
-      else if (key === 0x58) this.loadStamp = from.varint();
-      else if (key === 0x62) {
-        this.clientIdEnd = from.end(end);
-        this.clientIdAt = from.at;
-        from.at = this.clientIdEnd;
-      } else if (key === 0x68) this.requestSeq = from.varint();
-      else if (key === 0x70) this.ackedUpTo = from.varint();
-      else if (key === 0x78) this.epoch = from.varint();
+      else if (key === 0x18) this.epoch = from.varint();
       else return false;
     }
     from.ended(end);
@@ -348,6 +385,7 @@ export class ItemFrame {
     this.clientIdEnd = 0;
     this.requestSeq = 0;
     this.ackedUpTo = 0;
+    this.tags = noTags;
   }
 
   #namespace(from: FrameReader, end: number): void {
@@ -360,5 +398,40 @@ export class ItemFrame {
     this.keyEnd = from.end(end);
     this.keyAt = from.at;
     from.at = this.keyEnd;
+  }
+
+  #value(from: FrameReader, end: number): void {
+    this.valueEnd = from.end(end);
+    this.valueAt = from.at;
+    from.at = this.valueEnd;
+  }
+
+  #token(from: FrameReader, end: number): void {
+    this.tokenEnd = from.end(end);
+    this.tokenAt = from.at;
+    from.at = this.tokenEnd;
+  }
+
+  #clientId(from: FrameReader, end: number): void {
+    this.clientIdEnd = from.end(end);
+    this.clientIdAt = from.at;
+    from.at = this.clientIdEnd;
+  }
+
+  /** False for an explicit default value, which differs from an absent field. */
+  #ttl(from: FrameReader, expires: boolean): boolean {
+    const ttl = from.varint();
+    this.ttlMs = expires ? ttl : -1;
+    return ttl !== 0;
+  }
+
+  /** False if it may be malformed UTF-8, which the generated code rejects. */
+  #tag(from: FrameReader, end: number): boolean {
+    const tagEnd = from.end(end);
+    const tag = utf8In(from.buffer, from.at, tagEnd);
+    from.at = tagEnd;
+    if (this.tags === noTags) this.tags = [tag];
+    else this.tags.push(tag);
+    return !tag.includes("\ufffd");
   }
 }

@@ -107,6 +107,36 @@ describe("a session", () => {
     expect(await stream.end()).toMatchObject({ code: status.OK });
   });
 
+  it("gives each set its own tags, and rejects invalid ones", async () => {
+    const stream = new Stream();
+    const writes: [string, string[]][] = [
+      ["gains", []],
+      ["gains", ["rot", "grün"]],
+      ["follows", []],
+      ["loses", ["grün"]],
+      ["loses", []],
+      ["changes", ["grün"]],
+      ["changes", ["blau"]],
+      ["twice", ["grün", "grün"]],
+      ["invalid", [""]],
+    ];
+    for (const [tag, [key, tags]] of writes.entries()) {
+      const identity = { client_id: "tagger", request_seq: tag + 1 };
+      const fields = { value: Buffer.from("v"), tags, epoch: await epochOf(key) };
+      stream.send({ tag, set: { ...item(key), ...identity, ...fields } });
+      const [result] = await stream.of(tag);
+      if (key === "invalid") expect(result).toMatchObject({ error: { code: "INVALID_ARGUMENT" } });
+      else expect(result).toMatchObject({ set: { status: "STORED" } });
+    }
+    await node.call("CacheService.Invalidate", { namespace: "default", tags: ["grün"] });
+    const left: string[] = [];
+    for (const key of new Map(writes).keys()) {
+      if ((await node.call("CacheService.Get", item(key)))["status"] === "HIT") left.push(key);
+    }
+    expect(left).toEqual(["follows", "loses", "changes"]);
+    await stream.end();
+  });
+
   it("does not let one slow operation hold back the others", async () => {
     const stream = new Stream();
     const epoch = await epochOf("slow");

@@ -2,6 +2,9 @@
 // the other.
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { leaseMessage } from "../../src/api/grpc/load-translation.js";
+import { batchItem } from "../../src/api/grpc/request-translation.js";
+import { plainDelete, plainFill } from "../../src/api/grpc/session/frame-fields.js";
 import { cache } from "../../src/gen/messages.js";
 import { commonFields } from "../../src/sdk/call/item-bytes.js";
 import { FrameError, FrameReader } from "../../src/wire/frame-reader.js";
@@ -11,7 +14,10 @@ import {
   ResultFrame,
   resultField,
   resultStatus,
+  writeDeleted,
+  writeFilled,
   writeHit,
+  writeLeased,
   writeMiss,
   writeStored,
 } from "../../src/wire/reply-frames.js";
@@ -197,7 +203,7 @@ describe("operations", () => {
     const rare: cache.v1.SessionOperation.$Properties[] = [
       { get: { key, sessionToken: key } },
       { get: { key, maxStalenessMs: 0 } },
-      { set: { key, tags: ["t"] } },
+      { set: { key, tags: ["\ufffd"] } },
       { set: { key, ttlMs: 0 } },
       { set: { key, condition: { ifAbsent: true } } },
     ];
@@ -300,6 +306,66 @@ describe("malformed bytes", () => {
         } catch (error) {
           expect(error).toBeInstanceOf(FrameError);
         }
+      }),
+    );
+  });
+});
+
+describe("deletes, fills and leases", () => {
+  const positive = number.filter((one) => one > 0);
+
+  it("become the same requests as with the generated code", () => {
+    const fields = fc.record({
+      value: fc.uint8Array({ maxLength: 300 }),
+      stamp: positive,
+      epoch: number,
+      tags: fc.subarray(["a", "org:1", "größe"]),
+      writeConcern: fc.nat(3),
+      expiry: fc.constantFrom({}, { ttlMs: 5000 }, { noTtl: true }),
+    });
+    const { SessionOperation, FillRequest, DeleteRequest } = cache.v1;
+    const expected = (operation: cache.v1.SessionOperation.$Properties) =>
+      batchItem(SessionOperation.decode(SessionOperation.encode(operation).finish()));
+    const item = new ItemFrame();
+    fc.assert(
+      fc.property(fields, ({ stamp, expiry, epoch, ...rest }) => {
+        const named = { namespace: "n", key: Buffer.from("key"), epoch };
+        const token = leaseMessage({ stamp, leaseMs: 1 }).token ?? null;
+        const identity = { clientId: "c", requestSeq: 9, ackedUpTo: 4 };
+        const fill = { ...named, ...rest, ...expiry, ...identity, token };
+        let reader = readerOf(FillRequest.encode(fill).finish());
+        expect(item.readFill(reader, reader.buffer.length)).toBe(true);
+        const client = reader.buffer.toString("utf8", item.clientIdAt, item.clientIdEnd);
+        const filled = plainFill(reader, item, "n", client);
+        expect({ request: filled, epoch: item.epoch }).toEqual(expected({ fill }));
+        reader = readerOf(DeleteRequest.encode(named).finish());
+        expect(item.readDelete(reader, reader.buffer.length)).toBe(true);
+        const deleted = plainDelete(reader, item, "n");
+        expect({ request: deleted, epoch: item.epoch }).toEqual(expected({ delete: named }));
+      }),
+    );
+    for (const rare of [{}, { notFound: true }, { value: Buffer.from("v"), graceMs: 0 }]) {
+      const reader = readerOf(FillRequest.encode(rare).finish());
+      expect(item.readFill(reader, reader.buffer.length)).toBe(false);
+    }
+  });
+
+  it("have results that the generated code reads", () => {
+    const fences = fc.record({ shard: fc.nat(16_383), epoch: number, sequence: number });
+    fc.assert(
+      fc.property(number, positive, fences, fc.boolean(), (tag, stamp, fence, existed) => {
+        const writer = new FrameWriter(16);
+        const lease = { stamp, leaseMs: 30_000 };
+        writeDeleted(writer, tag, { existed, achieved: 2, fence });
+        writeFilled(writer, tag, { version: stamp, achieved: 3, fence });
+        writeLeased(writer, tag, lease, fence);
+        const token = Buffer.from(leaseMessage(lease).token ?? []);
+        const granted = { token, stamp, expiresMs: 30_000 };
+        expect(SessionResponse.decode(writer.written).results).toMatchObject([
+          { tag, delete: { existed, achieved: 2, fence } },
+          { tag, fill: { status: resultStatus.stored, version: stamp, achieved: 3, fence } },
+          { tag, get: { status: resultStatus.miss, lease: granted, loadStamp: stamp, fence } },
+        ]);
       }),
     );
   });

@@ -21,12 +21,13 @@ import type { FastPath } from "../../../src/service/fast-path.js";
 export function fillPlainSet(item: PlainItem, request: DataRequest): boolean {
   if (request.kind !== "set") return false;
   const { key, value, condition, tags, graceMs, loadStamp, identity } = request;
-  if (condition.kind !== "none" || tags.length > 0) return false;
+  if (condition.kind !== "none") return false;
   if (graceMs !== undefined || loadStamp !== undefined) return false;
   const frame = concatBytes([key, value, utf8(identity?.clientId ?? "")]);
   item.point(viewOf(frame), 0, key.length);
   item.valueAt = key.length;
   item.valueEnd = key.length + value.length;
+  item.tags = tags;
   item.ttl = request.ttl;
   item.ttlJitterPct = request.ttlJitterPct;
   item.writeConcern = request.writeConcern;

@@ -91,7 +91,8 @@ export function leaseMessage(lease: {
   return { token: new Writer(8).varint(stamp).finish(), stamp, expiresMs: leaseMs };
 }
 
-function stampOf(token: Uint8Array): number {
+/** @throws {CacheError} INVALID_ARGUMENT when the bytes are no lease token */
+export function stampOf(token: Uint8Array): number {
   try {
     const reader = new Reader(token);
     const stamp = reader.varint();

@@ -87,6 +87,7 @@ export class SessionFastPath {
     item.valueAt = fields.valueAt;
     item.valueEnd = fields.valueEnd;
     item.ttl = ttlMs > 0 ? ttlMs : ttlMs < 0 ? "none" : "default";
+    item.tags = fields.tags;
     item.writeConcern = writeConcerns[writeConcern];
     item.clientId = client as ClientId;
     item.clientAt = clientIdAt;

@@ -1,14 +1,28 @@
 // Hand-written decoding of request stream fields: a cache for strings that repeat between
-// operations, and reads that request a load lease.
+// operations, reads that request a load lease, fills and deletes.
 
-import { emptyView, rangesEqual, viewOf } from "../../../base/byte-ranges.js";
+import { pooledCopy } from "../../../base/byte-pool.js";
+import { bytesIn, emptyView, rangesEqual, viewOf } from "../../../base/byte-ranges.js";
 import { cache } from "../../../gen/messages.js";
-import type { LoadRequest } from "../../../model/data-request.js";
+import {
+  type DeleteRequest,
+  type FillRequest,
+  type LoadRequest,
+  noItemNumbers,
+} from "../../../model/data-request.js";
 import { limits } from "../../../model/limits.js";
 import type { FrameReader } from "../../../wire/frame-reader.js";
 import type { ItemFrame } from "../../../wire/request-frames.js";
-import { loadRequest } from "../load-translation.js";
-import { refusal } from "../request-fields.js";
+import { loadRequest, stampOf } from "../load-translation.js";
+import {
+  identityOf,
+  keyField,
+  refusal,
+  tagsField,
+  ttlChoice,
+  valueField,
+  writeConcernOf,
+} from "../request-fields.js";
 
 /** Decodes a text that usually equals the previous one, and then reuses it. */
 export class RepeatedText {
@@ -62,6 +76,39 @@ export function isLoadInRange({ lease, leaseMs, waitMs }: ItemFrame): boolean {
 export function plainLoad(frame: FrameReader, item: ItemFrame, namespace: string): LoadRequest {
   const { readMode, lease, leaseMs, waitMs } = item;
   const key = frame.copy(item.keyAt, item.keyEnd);
-  const flags = { acceptStale: item.acceptStale !== 0, near: item.near !== 0 };
-  return loadRequest({ namespace, key, readMode, lease, leaseMs, waitMs, ...flags });
+  const acceptStale = item.acceptStale !== 0;
+  const near = item.near !== 0;
+  return loadRequest({ namespace, key, readMode, lease, leaseMs, waitMs, acceptStale, near });
+}
+
+/** @throws {CacheError} when the key is invalid */
+export function plainDelete(frame: FrameReader, item: ItemFrame, namespace: string): DeleteRequest {
+  return {
+    kind: "delete",
+    namespace,
+    key: keyField(pooledCopy(frame.buffer, item.keyAt, item.keyEnd)),
+  };
+}
+
+/** @throws {CacheError} when a field is out of range */
+export function plainFill(
+  frame: FrameReader,
+  item: ItemFrame,
+  namespace: string,
+  clientId: string,
+): FillRequest {
+  const { ttlMs, requestSeq, ackedUpTo } = item;
+  const value = pooledCopy(frame.buffer, item.valueAt, item.valueEnd);
+  return {
+    kind: "fill",
+    namespace,
+    key: keyField(pooledCopy(frame.buffer, item.keyAt, item.keyEnd)),
+    lease: stampOf(bytesIn(frame.view, item.tokenAt, item.tokenEnd)),
+    loaded: { kind: "value", value: valueField(value) },
+    ttl: ttlChoice({ ttlMs: ttlMs > 0 ? ttlMs : undefined, noTtl: ttlMs < 0 }),
+    tags: tagsField(item.tags),
+    writeConcern: writeConcernOf(item.writeConcern),
+    identity: identityOf({ clientId, requestSeq, ackedUpTo }),
+    ...noItemNumbers,
+  };
 }

@@ -1,6 +1,7 @@
 // Tracks the load leases granted to a stream's client, and releases them when it disconnects so
 // that a waiting caller can take over the load.
 
+import { byteText } from "../../../base/bytes.js";
 import type { Executed } from "../../../driver/shard/shard-call.js";
 import type { DataRequest, LoadRequest } from "../../../model/data-request.js";
 import { limits } from "../../../model/limits.js";
@@ -52,5 +53,5 @@ export class HeldLeases {
 }
 
 function nameOf({ namespace, key }: { namespace: string; key: Uint8Array }, lease: number): string {
-  return `${lease} ${namespace} ${Buffer.from(key).toString("latin1")}`;
+  return `${lease} ${namespace} ${byteText(key)}`;
 }

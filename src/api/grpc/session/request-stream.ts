@@ -18,7 +18,14 @@ import { shardRecordView } from "../../../service/shard-record.js";
 import type { FrameStream } from "../../../stream/frame-stream.js";
 import { FrameError, FrameReader } from "../../../wire/frame-reader.js";
 import { readModes } from "../../../wire/read-modes.js";
-import { resultStatus, writeHit, writeStored } from "../../../wire/reply-frames.js";
+import {
+  resultStatus,
+  writeDeleted,
+  writeFilled,
+  writeHit,
+  writeLeased,
+  writeStored,
+} from "../../../wire/reply-frames.js";
 import { ItemFrame, OperationFrame, operationField } from "../../../wire/request-frames.js";
 import { dataRefusal, lateRefusal } from "../../admission/data-access.js";
 import type { Caller } from "../../admission/guard.js";
@@ -30,7 +37,7 @@ import { keyField, namespaceName } from "../request-fields.js";
 import { batchItem } from "../request-translation.js";
 import { answerBy, type CallContext, reported } from "../unary.js";
 import { SessionFastPath } from "./fast-path.js";
-import { isLoadInRange, plainLoad, RepeatedText } from "./frame-fields.js";
+import { isLoadInRange, plainDelete, plainFill, plainLoad, RepeatedText } from "./frame-fields.js";
 import { HeldLeases } from "./held-leases.js";
 import { HeldSets } from "./held-sets.js";
 import { OutgoingFrames } from "./outgoing-frames.js";
@@ -82,6 +89,7 @@ export class RequestStream {
   readonly #item = new ItemFrame();
   readonly #plain: SessionFastPath;
   readonly #namespaces = new RepeatedText(namespaceName);
+  readonly #clientIds = new RepeatedText();
   /** In no order. A Map leaves much garbage where operations come and go. */
   readonly #open: Open[] = [];
   readonly #held: HeldSets;
@@ -244,7 +252,7 @@ export class RequestStream {
       if (field === operationField.set && this.#set(tag)) return;
       this.#plain.end();
       if (field === operationField.cancel) this.#cancel(operation.cancelled);
-      else this.#other(tag, Buffer.from(this.#reader.buffer.subarray(start, end)));
+      else this.#other(tag, start, end);
     } catch (error) {
       this.#plain.end();
       const refusal = reported(this.#context, path, error);
@@ -255,10 +263,15 @@ export class RequestStream {
   }
 
   /** Whether the operation has no rare field and none out of range. */
-  #readsPlainly(isGet: boolean): boolean {
-    const { end } = this.#operation;
+  #readsPlainly(): boolean {
+    const { field, at, end } = this.#operation;
+    const reader = this.#reader;
+    reader.at = at;
     try {
-      return isGet ? this.#item.readGet(this.#reader, end) : this.#item.readSet(this.#reader, end);
+      if (field === operationField.get) return this.#item.readGet(reader, end);
+      if (field === operationField.set) return this.#item.readSet(reader, end);
+      if (field === operationField.fill) return this.#item.readFill(reader, end);
+      return this.#item.readDelete(reader, end);
     } catch (error) {
       if (error instanceof FrameError) return false;
       throw error;
@@ -269,8 +282,7 @@ export class RequestStream {
   #get(tag: number): boolean {
     const reader = this.#reader;
     const item = this.#item;
-    reader.at = this.#operation.at;
-    if (!this.#readsPlainly(true)) return false;
+    if (!this.#readsPlainly()) return false;
     if (item.epoch === 0 || item.readMode > readModes.any) return false;
     if (item.maxStalenessMs !== 0 && item.readMode !== readModes.bounded) return false;
     const length = item.keyEnd - item.keyAt;
@@ -299,8 +311,7 @@ export class RequestStream {
   #set(tag: number): boolean {
     const reader = this.#reader;
     const item = this.#item;
-    reader.at = this.#operation.at;
-    if (this.#operation.traceEnd !== 0 || !this.#readsPlainly(false)) return false;
+    if (this.#operation.traceEnd !== 0 || !this.#readsPlainly()) return false;
     const namespace = this.#namespaces.read(reader, item.namespaceAt, item.namespaceEnd);
     if (this.#context.guard.mayDo(this.#caller, "write", namespace) !== undefined) return false;
     return this.#plain.set(tag, namespace, this.#unanswered() < limits.sessionOperationsMax);
@@ -318,12 +329,29 @@ export class RequestStream {
     return this.#open.length + this.#held.open;
   }
 
-  /**
-   * Executes an operation that needs the generated code. @throws {CacheError} when it is refused
-   */
-  #other(tag: number, bytes: Buffer): void {
+  /** Executes an operation outside the batch. @throws {CacheError} when it is refused */
+  #other(tag: number, start: number, end: number): void {
+    const direct = this.#deleteOrFill();
+    if (direct !== undefined) {
+      this.#execute(tag, direct, this.#item.epoch);
+      return;
+    }
+    const bytes = Buffer.from(this.#reader.buffer.subarray(start, end));
     const { request, epoch } = batchItem(decoded(bytes));
     this.#execute(tag, request, epoch);
+  }
+
+  /** undefined = the operation needs the generated code. */
+  #deleteOrFill(): DataRequest | undefined {
+    const { field } = this.#operation;
+    if (field !== operationField.delete && field !== operationField.fill) return undefined;
+    if (!this.#readsPlainly()) return undefined;
+    const reader = this.#reader;
+    const item = this.#item;
+    const namespace = this.#namespaces.read(reader, item.namespaceAt, item.namespaceEnd);
+    if (field === operationField.delete) return plainDelete(reader, item, namespace);
+    const clientId = this.#clientIds.read(reader, item.clientIdAt, item.clientIdEnd);
+    return plainFill(reader, item, namespace, clientId);
   }
 
   /** @throws {CacheError} when the caller may not do that, or too much is unanswered */
@@ -385,27 +413,51 @@ export class RequestStream {
   /** @param loads the namespace from whose origin the caller may load */
   #answer(tag: number, executed: Executed, epoch: number, loads?: string): void {
     if (this.#ended) return;
-    const { results } = this.#out;
-    if (!executed.ok) this.#refuse(tag, executed.error);
-    else if (executed.reply.kind === "set" && executed.reply.fence.epoch === epoch) {
-      const { status, version, achieved } = executed.reply;
-      const number = status === "STORED" ? resultStatus.stored : resultStatus.conditionNotMet;
-      writeStored(results, tag, number, version, achieved);
-    } else if (
-      isPlainHit(executed.reply, epoch, this.#backend.self) &&
-      (loads === undefined || !this.#isRateDue(loads))
-    ) {
-      const { value: bytes, version, ttlMs = -1, ageMs, near, hot } = executed.reply;
-      const hit = { bytes, start: 0, length: bytes.length, version };
-      writeHit(results, tag, hit, ttlMs, ageMs, near, this.#plain.takesHints ? hot : undefined);
-    } else {
-      const result = batchResult(executed.reply, this.#backend.region, this.#plain.takesHints);
-      if (loads !== undefined && result.get) {
-        result.get.loadRate = this.#connection.loadRate(loads, this.#context.clock.now()) ?? 0;
-      }
-      results.bytes(0x0a, cache.v1.SessionResult.encode({ tag, ...result }).finish());
+    if (!executed.ok) {
+      this.#refuse(tag, executed.error);
+      return;
+    }
+    const { reply } = executed;
+    if (reply.fence.epoch !== epoch || !this.#writeShort(tag, reply, loads)) {
+      const result = batchResult(reply, this.#backend.region, this.#plain.takesHints);
+      if (result.get) result.get.loadRate = this.#loadRate(loads) ?? 0;
+      this.#out.results.bytes(0x0a, cache.v1.SessionResult.encode({ tag, ...result }).finish());
     }
     this.#leave(tag);
+  }
+
+  /** Writes a common result at the epoch of its request. False = it needs the generated code. */
+  #writeShort(tag: number, reply: DataReply, loads: string | undefined): boolean {
+    const { results } = this.#out;
+    if (reply.kind === "set") {
+      const { status, version, achieved } = reply;
+      const number = status === "STORED" ? resultStatus.stored : resultStatus.conditionNotMet;
+      writeStored(results, tag, number, version, achieved);
+    } else if (reply.kind === "delete") writeDeleted(results, tag, reply);
+    else if (reply.kind === "fill" && reply.status === "STORED") writeFilled(results, tag, reply);
+    else return reply.kind === "get" && this.#writeShortRead(tag, reply, loads);
+    return true;
+  }
+
+  #writeShortRead(tag: number, reply: GetReply, loads: string | undefined): boolean {
+    const { status, servedBy, lease } = reply;
+    if (servedBy.node !== this.#backend.self || servedBy.role !== "primary") return false;
+    const hot = this.#plain.takesHints ? reply.hot : undefined;
+    if (lease !== undefined) {
+      if (status !== "MISS" || hot !== undefined || this.#loadRate(loads)) return false;
+      writeLeased(this.#out.results, tag, lease, reply.fence);
+      return true;
+    }
+    if (status !== "HIT" || (loads !== undefined && this.#isRateDue(loads))) return false;
+    const { value: bytes, version, ttlMs = -1, ageMs, near } = reply;
+    const hit = { bytes, start: 0, length: bytes.length, version };
+    writeHit(this.#out.results, tag, hit, ttlMs, ageMs, near, hot);
+    return true;
+  }
+
+  #loadRate(namespace: string | undefined): number | undefined {
+    if (namespace === undefined) return undefined;
+    return this.#connection.loadRate(namespace, this.#context.clock.now());
   }
 
   #refuse(tag: number, error: CacheError): void {
@@ -464,13 +516,6 @@ function withShard(error: CacheError, map: ShardMap, id: ShardId): CacheError {
   return new CacheError(error.code, error.message, {
     details: shard && shardRecordView(map, shard),
   });
-}
-
-/** Whether the short form of a hit tells the client everything it needs. */
-function isPlainHit(reply: DataReply, epoch: number, self: string): reply is GetReply {
-  if (reply.kind !== "get" || reply.status !== "HIT" || reply.fence.epoch !== epoch) return false;
-  const { servedBy, lease } = reply;
-  return servedBy.node === self && servedBy.role === "primary" && !lease;
 }
 
 /** @throws {CacheError} INVALID_ARGUMENT when the bytes are not an operation */
