@@ -118,6 +118,14 @@ export const serviceMutants: readonly Mutant[] = [
     seedsMax: 5,
   },
   {
+    name: "trace-hides-lagging-replica",
+    rule: "§9 a trace lists a replica as reached only once it has applied the invalidation",
+    at: "delivered-to-all-replicas",
+    change: without(1, { of: 2 }),
+    scenarios: ["fan-out-traced"],
+    seedsMax: 5,
+  },
+  {
     name: "receipt-of-the-first-key",
     rule: "§9 who waits for all copies waits for the last of several keys of a shard",
     at: "receipt-waits-for-last-key",

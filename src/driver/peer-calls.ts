@@ -70,6 +70,7 @@ const methods = [
   "data-batch",
   "message-part",
   "shard-usage",
+  "invalidate-4",
 ] as const;
 export type CallMethod = (typeof methods)[number];
 

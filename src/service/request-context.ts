@@ -119,12 +119,14 @@ export function requestContextOf(
   respond: Respond,
   now: Instant,
 ): RequestContext {
+  // A first attempt that failed late must not restart the wait for an owner.
+  const begun = options.started?.now ?? now;
   return {
     request,
     options,
     respond,
-    begun: now,
-    ownerDeadline: after(now, ownerWaitMs(request, options, now)),
+    begun,
+    ownerDeadline: after(begun, ownerWaitMs(request, options, begun)),
     attempt: 0,
     maybeDone: options.isRepeated === true,
     lastError: undefined,

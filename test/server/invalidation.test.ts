@@ -56,6 +56,16 @@ it("tells afterwards who has it, and after how long", async () => {
   });
 });
 
+it("traces near caches that the caller did not wait for", async () => {
+  await items().set("c", "followed");
+  await kept("c");
+  const { id } = await items().invalidateTags(["green"]);
+  await eventually(async () => {
+    const { nearCaches } = await near.admin.traceInvalidation(id);
+    expect(nearCaches).toEqual([{ name: "web-1", ms: expect.any(Number) }]);
+  });
+});
+
 it("waits for a silent near cache until it may not answer any more, or names it", async () => {
   const silent: ClientDuplexStream<Message, Message> = node.duplex("InvalidationService.Subscribe");
   silent.on("error", () => {});

@@ -61,7 +61,7 @@ function invalidated(request: DataRequest): Executed {
 }
 
 /** Three nodes; n3 hears nothing, and `refused` is what n2 will not do when asked for all. */
-function stand(refused: number) {
+function stand(refused: number, clusterVersion: number) {
   let now: Instant = instant(0);
   const sent: string[] = [];
   const alone: number[] = [];
@@ -97,9 +97,12 @@ function stand(refused: number) {
     const clock = { now: () => now };
     const isCutOffFrom = (): boolean => false;
     const node = { self, clock, calls: all.get(self), map: () => map, isCutOffFrom };
-    return new FanOut(node as unknown as DataNode, {
-      execute: (request, _options, respond) => respond(execute(request)),
-    });
+    const idle = { state: { clusterVersion }, shard: () => undefined, onStop: () => undefined };
+    return new FanOut(
+      { ...node, ...idle } as unknown as DataNode,
+      { execute: (request, _options, respond) => respond(execute(request)) },
+      { concernsOthers: () => false, isDelivered: () => true },
+    );
   };
   fanOutOf("n2", (request) => {
     const executed = invalidated(request);
@@ -120,11 +123,11 @@ function stand(refused: number) {
   return { fanOut, sent, alone, pass };
 }
 
-it("asks every node once, and goes from shard to shard where that brought nothing", async () => {
-  const { fanOut, sent, alone, pass } = stand(4);
+it.each([3, 4])("asks each node once, and retries failed shards (version %i)", async (version) => {
+  const { fanOut, sent, alone, pass } = stand(4, version);
   const heard: number[] = [];
-  fanOut.execute(requests, instant(5000), (request, executed) => {
-    expect(executed.ok).toBe(true);
+  fanOut.execute(requests, instant(5000), (request, executed, isDelivered) => {
+    expect([executed.ok, isDelivered]).toEqual([true, false]);
     heard.push(request.slots.lo / slotsEach);
   });
   expect(sent).toEqual(["n2", "n3"]);

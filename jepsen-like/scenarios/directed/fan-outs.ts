@@ -195,6 +195,44 @@ const tracesInTheWay: Directed = {
   },
 };
 
+/** The nodes that an invalidation's trace lists as having applied it to the shard. */
+function reachedIn(stage: Stage, at: SimNode, result: Invalidated, shard: number): string[] {
+  const { clock, invalidation } = stage.running(at);
+  const reached: string[] = [];
+  if (!result.ok) return reached;
+  const { id, parts } = result.receipt;
+  invalidation.receipts.trace(id, clock.now(), (trace) => {
+    const part =
+      typeof trace === "object" ? trace.parts.find((one) => one.shard === shard) : undefined;
+    const isSame = part?.sequence === parts.find((one) => one.shard === shard)?.sequence;
+    stage.demand(isSame, "I22", "the trace has another sequence than the receipt");
+    for (const { name, ms } of part?.copies ?? []) if (ms !== undefined) reached.push(name);
+  });
+  return reached;
+}
+
+const traceOfReplicas: Directed = {
+  name: "fan-out-traced",
+  rule: "§9 a trace lists a replica as reached only once it has applied the invalidation",
+  script(stage) {
+    settle(stage);
+    // By then primaries are balanced, and near caches of former primaries have expired.
+    stage.runFor(8000);
+    const { shard, leader, primary, backups } = castOf(stage);
+    const [behind] = backups;
+    const all = reachedIn(stage, leader, invalidate(stage, leader, 1000), shard);
+    stage.demand(all.length === 1 + backups.length, "I22", `the trace has only [${all}]`);
+    const lag = stage.drop({ from: primary, to: behind, replication: aboutShard(shard) }, "strip");
+    stage.until("a replica that lags", () => !isInSync(stage, shard, behind));
+    stage.runFor(200);
+    const result = invalidate(stage, leader, 1000);
+    const isReached = () => reachedIn(stage, leader, result, shard).includes(behind.id);
+    stage.demand(!isReached(), "I22", `the trace says that ${behind.id} has applied it`);
+    lag.discard();
+    stage.eventually("a complete trace", isReached, 8000);
+  },
+};
+
 const splitWhileOneLags: Directed = {
   name: "fan-out-split-while-one-lags",
   rule: "§9 an invalidation that waits for all copies waits for those of both parts of a split",
@@ -273,6 +311,7 @@ export const fanOutScenarios: readonly Directed[] = [
   duringSplit,
   refusedFirst,
   tracesInTheWay,
+  traceOfReplicas,
   splitWhileOneLags,
   twoKeysOfOneShard,
 ];

@@ -5,6 +5,7 @@ import {
   bits8,
   bytes,
   counter,
+  flag,
   list,
   message,
   sentAs,
@@ -19,13 +20,20 @@ import { type InvalidateShardRequest, slotRange } from "../../model/data-request
 import type { Epoch, NodeId } from "../../model/ids.js";
 import type { CacheService } from "../cache-service.js";
 import type { DataNode } from "../data-node.js";
-import { type ForwardAnswer, forwardAnswer } from "../forward.js";
+import { DirectCall } from "../direct-call.js";
+import { type ForwardAnswer, forwardAnswer, forwardAnswerShape } from "../forward.js";
+import type { ExecuteOptions } from "../request-context.js";
+import type { ReachObserver } from "./reach.js";
 
 /** One shard's part, with the epoch in the sender's map. */
 type Part = { readonly epoch: Epoch; readonly request: InvalidateShardRequest };
 
 /** Called with the result of each part. */
-type Heard = (request: InvalidateShardRequest, executed: Executed) => void;
+type Heard = (request: InvalidateShardRequest, executed: Executed, isDelivered: boolean) => void;
+
+type Observer = Pick<ReachObserver, "concernsOthers" | "isDelivered">;
+
+const anyEpoch = 0 as Epoch;
 
 /** Milliseconds after which the shards of a silent node are tried one by one. */
 const answerMs = 1000;
@@ -55,10 +63,11 @@ export const invalidateQuestion = message(
       const own = parts.map(({ epoch, request }) => ({ epoch, slots: request.slots }));
       return { namespace, tags, flags: (soft ? 1 : 0) | (local ? 2 : 0), wait, parts: own };
     },
-    from({ parts, flags, ...fields }) {
-      const shared = { ...fields, soft: (flags & 1) !== 0, ...(flags & 2 ? { local: true } : {}) };
+    from({ parts, flags, namespace, tags, wait }) {
+      const soft = (flags & 1) !== 0;
       return parts.map(({ epoch, slots }) => {
-        return { epoch, request: { kind: "invalidate", ...shared, slots } };
+        const request = { kind: "invalidate", namespace, slots, tags, wait, soft } as const;
+        return { epoch, request: flags & 2 ? { local: true, ...request } : request };
       });
     },
   }),
@@ -74,18 +83,42 @@ export const invalidateAnswer = message(
   ),
 );
 
+/** `isDelivered`: every replica has applied the part, and no near cache or link needs it. */
+const partResult = struct({ answer: forwardAnswerShape, isDelivered: flag });
+type PartResult = ValueOf<typeof partResult>;
+
+const deliverySince = 4;
+const currentFormat = {
+  method: "invalidate-4",
+  ...message(list(partResult), undefined, deliverySince),
+} as const;
+const earlierFormat = {
+  method: "invalidate",
+  encode: (results: readonly PartResult[]) =>
+    invalidateAnswer.encode(results.map(({ answer }) => answer)),
+  decode: (payload: Uint8Array): readonly PartResult[] =>
+    invalidateAnswer.decode(payload).map((answer) => ({ answer, isDelivered: false })),
+} as const;
+
 export class FanOut {
   readonly #node: DataNode;
   readonly #cache: Pick<CacheService, "execute">;
+  readonly #observer: Observer;
+  #isStopped = false;
 
-  constructor(node: DataNode, cache: Pick<CacheService, "execute">) {
+  constructor(node: DataNode, cache: Pick<CacheService, "execute">, observer: Observer) {
     this.#node = node;
     this.#cache = cache;
-    node.calls.serve("invalidate", ({ payload, remaining, reply }) => {
-      const deadline = after(node.clock.now(), remaining * servedShare);
-      this.#serve(invalidateQuestion.decode(payload), deadline, (answers) =>
-        reply(invalidateAnswer.encode(answers)),
-      );
+    this.#observer = observer;
+    for (const { method, encode } of [earlierFormat, currentFormat]) {
+      node.calls.serve(method, ({ payload, remaining, reply }) => {
+        const deadline = after(node.clock.now(), remaining * servedShare);
+        const parts = invalidateQuestion.decode(payload);
+        this.#serve(parts, deadline, (results) => reply(encode(results)));
+      });
+    }
+    node.onStop(() => {
+      this.#isStopped = true;
     });
   }
 
@@ -93,13 +126,13 @@ export class FanOut {
   execute(requests: readonly InvalidateShardRequest[], deadline: Instant, heard: Heard): void {
     const map = this.#node.map();
     const byNode = new Map<NodeId, Part[]>();
-    const here: InvalidateShardRequest[] = [];
+    const here: Part[] = [];
     for (const request of requests) {
       const shard = map.shards[map.slotTable[request.slots.lo] ?? -1];
       const to = shard?.primary?.node;
       const isHere = shard === undefined || to === undefined || to === this.#node.self;
       // Nobody waits for a region out of reach: the cache refuses these parts at once.
-      if (isHere || this.#node.isCutOffFrom(to)) here.push(request);
+      if (isHere || this.#node.isCutOffFrom(to)) here.push({ epoch: anyEpoch, request });
       else {
         const parts = byNode.get(to) ?? [];
         parts.push({ epoch: shard.epoch, request });
@@ -107,31 +140,24 @@ export class FanOut {
       }
     }
     for (const [to, parts] of byNode) this.#ask(to, parts, deadline, heard);
-    for (const request of here) this.#alone(request, { deadline, isRepeated: false }, heard);
-  }
-
-  #alone(
-    request: InvalidateShardRequest,
-    how: { readonly deadline: Instant; readonly isRepeated: boolean },
-    heard: Heard,
-  ): void {
-    const options = { ...how, mayForward: true, epoch: 0 };
-    this.#cache.execute(request, options, (executed) => heard(request, executed));
+    this.#run(here, { deadline, mayForward: true }, heard);
   }
 
   #ask(to: NodeId, parts: readonly Part[], deadline: Instant, heard: Heard): void {
-    const until = earlier(deadline, after(this.#node.clock.now(), answerMs));
+    const { clock, calls, state } = this.#node;
+    const until = earlier(deadline, after(clock.now(), answerMs));
     const payload = invalidateQuestion.encode(parts);
-    const question = { to, method: "invalidate", payload, deadline: until } as const;
-    this.#node.calls.call({ ...question, decode: invalidateAnswer.decode }, (outcome) => {
-      const answers = outcome.kind === "answered" ? outcome.answer : [];
+    const { method, decode } = state.clusterVersion < deliverySince ? earlierFormat : currentFormat;
+    calls.call({ to, method, payload, deadline: until, decode }, (outcome) => {
+      const results = outcome.kind === "answered" ? outcome.answer : [];
       parts.forEach(({ request }, at) => {
-        const answer = answers[at];
-        if (answer?.ok === true) heard(request, answer);
+        const { answer, isDelivered = false } = results[at] ?? {};
+        if (answer?.ok === true) heard(request, answer, isDelivered);
         else {
           const isUnclear = answer?.error.outcome === "indeterminate";
           const isRepeated = isUnclear || outcome.kind === "timed-out";
-          this.#alone(request, { deadline, isRepeated }, heard);
+          const options = { deadline, isRepeated, mayForward: true, epoch: anyEpoch };
+          this.#cache.execute(request, options, (executed) => heard(request, executed, false));
         }
       });
     });
@@ -140,15 +166,42 @@ export class FanOut {
   #serve(
     parts: readonly Part[],
     deadline: Instant,
-    done: (answers: readonly ForwardAnswer[]) => void,
+    done: (results: readonly PartResult[]) => void,
   ): void {
-    const answers = new Array<ForwardAnswer>(parts.length);
+    const results = new Array<PartResult>(parts.length);
     let open = parts.length;
-    parts.forEach(({ epoch: asked, request }, at) => {
-      const options = { deadline, mayForward: false, epoch: asked };
-      this.#cache.execute(request, options, (executed) => {
-        answers[at] = executed.ok ? executed : { ...executed, shard: undefined };
-        if (--open === 0) done(answers);
+    this.#run(parts, { deadline, mayForward: false }, (_request, executed, isDelivered, at) => {
+      const answer = executed.ok ? executed : { ...executed, shard: undefined };
+      results[at] = { answer, isDelivered };
+      if (--open === 0) done(results);
+    });
+  }
+
+  /** Starts parts on local primaries. Only those that fail there need the cache's routing state. */
+  #run(
+    parts: readonly Part[],
+    { deadline, mayForward }: Pick<ExecuteOptions, "deadline" | "mayForward">,
+    done: (...result: [...Parameters<Heard>, at: number]) => void,
+  ): void {
+    const [first] = parts;
+    if (first === undefined) return;
+    const now = this.#node.clock.now();
+    const mayStart = now < deadline && !this.#isStopped;
+    const concernsOthers = this.#observer.concernsOthers(first.request, now);
+    parts.forEach(({ epoch, request }, at) => {
+      const route = (started?: DirectCall): void => {
+        const options = { deadline, mayForward, epoch, started };
+        this.#cache.execute(request, options, (executed) => done(request, executed, false, at));
+      };
+      const call = new DirectCall(now, deadline);
+      if (!mayStart || !call.start(this.#node, request, epoch)) {
+        route();
+        return;
+      }
+      call.listen((executed) => {
+        if (!executed.ok) return route(call);
+        const isDelivered = !concernsOthers && this.#observer.isDelivered(executed.reply, now);
+        done(request, executed, isDelivered, at);
       });
     });
   }

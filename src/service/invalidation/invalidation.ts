@@ -73,6 +73,8 @@ export type Invalidated =
   | { readonly ok: true; readonly receipt: InvalidationReceipt }
   | { readonly ok: false; readonly error: CacheError };
 
+type PartRequest = InvalidateShardRequest | DeleteRequest;
+
 /** Milliseconds for which an invalidation is followed for traces, when no caller waits for it. */
 const traceMs = 10_000;
 /** Milliseconds of the caller's time that are reserved for the answer. */
@@ -91,10 +93,11 @@ export class InvalidationService {
   constructor(node: DataNode, cache: CacheService) {
     this.#node = node;
     this.#cache = cache;
-    this.#fanOut = new FanOut(node, cache);
     this.#slots = new OneSlots(() => node.state.namespaces);
     this.subscriptions = new Subscriptions(node);
-    this.receipts = new Receipts(node, new ReachObserver(node, this.subscriptions));
+    const observer = new ReachObserver(node, this.subscriptions);
+    this.#fanOut = new FanOut(node, cache, observer);
+    this.receipts = new Receipts(node, observer);
   }
 
   /** Invalidates the targets. Calls `respond` once, by the deadline at the latest. */
@@ -137,13 +140,25 @@ export class InvalidationService {
     }
     const parts: ReceiptPart[] = [];
     const began = this.#node.clock.now();
-    const heard = (request: InvalidateShardRequest | DeleteRequest, executed: Executed): void => {
+    const { shards, mapVersion } = this.#node.map();
+    let needsFollowing = waitsBeyondInSync(invalidation);
+    const finish = (): void => {
+      if (needsFollowing) this.#finish(invalidation, began, parts, respond);
+      else {
+        const id = this.receipts.addDelivered({ namespace, began, parts }, shards);
+        respond({ ok: true, receipt: receiptOf(id, parts, new Map()) });
+      }
+    };
+    const heard = (request: PartRequest, executed: Executed, isDelivered = false): void => {
+      // Under another map, the primary may have counted other replicas than `shards` lists.
+      const isSameMap = executed.ok && executed.reply.fence.mapVersion === mapVersion;
+      if (!isDelivered || !isSameMap) needsFollowing = true;
       parts.push(this.#part(request, executed));
       // The shard was split in the meantime. The missing slots belong to another shard now ⚑.
       // ⚑ invalidate-both-halves
       const rest = restOf(request, executed);
       if (rest !== undefined) this.#fanOut.execute([rest], deadline, heard);
-      else if (--open === 0) this.#finish(invalidation, began, parts, respond);
+      else if (--open === 0) finish();
     };
     const options = { deadline, mayForward: true, epoch: 0 };
     for (const named of keys) {
@@ -180,7 +195,7 @@ export class InvalidationService {
       return;
     }
     const { namespace, wait, deadline } = invalidation;
-    const waits = wait === "REGION" || wait === "ALL";
+    const waits = waitsBeyondInSync(invalidation);
     const region = wait === "REGION" ? this.#regionOf(invalidation) : undefined;
     const until = after(waits ? deadline : began, waits ? -answerMs : traceMs);
     const isKeysOnly = invalidation.tags.length === 0 && !invalidation.wholeNamespace;
@@ -224,7 +239,7 @@ export class InvalidationService {
     });
   }
 
-  #part(request: InvalidateShardRequest | DeleteRequest, executed: Executed): ReceiptPart {
+  #part(request: PartRequest, executed: Executed): ReceiptPart {
     const slots = request.kind === "invalidate" ? request.slots : slotsOfKey(request.key);
     if (!executed.ok) {
       const shard = this.#node.map().slotTable[slots.lo] ?? 0;
@@ -234,14 +249,14 @@ export class InvalidationService {
     }
     const { reply } = executed;
     const { shard, epoch, sequence } = reply.fence;
-    if (reply.kind === "invalidate") {
-      const { achieved } = reply;
-      const reached = { shard, slots: reply.slots, epoch, sequence, achieved };
-      return { error: undefined, missing: [], ...reached };
-    }
+    const reached = reply.kind === "invalidate" ? reply.slots : slots;
     const achieved = "achieved" in reply ? reply.achieved : 1;
-    return { shard, slots, epoch, sequence, achieved, error: undefined, missing: [] };
+    return { shard, slots: reached, epoch, sequence, achieved, error: undefined, missing: [] };
   }
+}
+
+function waitsBeyondInSync({ wait }: Invalidation): boolean {
+  return wait === "REGION" || wait === "ALL";
 }
 
 /** The requested slots that the answering shard does not own. */

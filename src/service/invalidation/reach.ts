@@ -3,6 +3,7 @@
 import { after, type Instant } from "../../base/time.js";
 import { holdsItems, memberOf } from "../../control/state/registry.js";
 import type { ShardDriver } from "../../driver/shard/shard-driver.js";
+import type { DataReply, InvalidateShardRequest } from "../../model/data-request.js";
 import type { NodeId, Sequence, ShardId } from "../../model/ids.js";
 import { linksOf, selfLink } from "../../model/settings.js";
 import { followersOf, hasMember, type Member, sameMember } from "../../model/shard-map.js";
@@ -60,6 +61,28 @@ export class ReachObserver {
       if (this.#open.has(observation) && observation.look(false)) this.#open.delete(observation);
     });
     if (!observation.look(this.#open.size >= openMax)) this.#open.add(observation);
+  }
+
+  /** Whether {@link observe} might report a near cache, a link or a fenced node. */
+  concernsOthers({ namespace, local = false }: InvalidateShardRequest, now: Instant): boolean {
+    const scope = { namespace, isKeysOnly: false, isLocal: local, region: undefined };
+    return (
+      this.#subscriptions.audience(now, scope).length > 0 ||
+      awaitedLinks(this.#node, scope).length > 0 ||
+      [...this.#node.state.nodes.values()].some(({ state }) => state === "FENCED")
+    );
+  }
+
+  /** Whether all replicas have applied a local part, and no near cache trusts a former primary. */
+  isDelivered(reply: DataReply, now: Instant): boolean {
+    const driver = this.#node.shard(reply.fence.shard);
+    if (driver?.record === undefined || reply.kind !== "invalidate") return false;
+    const { record, predecessorGoneAt } = driver;
+    // `achieved` does not count read replicas.
+    if (followersOf(record).length > 0) return false;
+    const replicas = 1 + record.backups.length;
+    // ⚑ delivered-to-all-replicas
+    return reply.achieved === replicas && after(predecessorGoneAt, lapseMs) <= now;
   }
 
   #look(which: (open: Observation) => boolean, isOver: boolean): void {
@@ -202,7 +225,10 @@ function mayReadOld({ state }: DataNode, namespace = ""): boolean {
 }
 
 /** The links that must confirm, whether or not their workers are running. */
-function awaitedLinks({ state }: DataNode, question: ReachQuestion): string[] {
+function awaitedLinks(
+  { state }: DataNode,
+  question: Pick<ReachQuestion, "namespace" | "isLocal" | "region">,
+): string[] {
   const { link = "none" } = state.namespaces.get(question.namespace ?? "")?.config ?? {};
   if (link === "none" || question.isLocal) return [];
   const all = linksOf(state.settings);

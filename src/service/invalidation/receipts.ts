@@ -73,7 +73,7 @@ const againMs = 100;
 export class Receipts {
   readonly #node: DataNode;
   readonly #observer: ReachObserver;
-  readonly #receipts = new Map<string, Receipt>();
+  readonly #receipts = new Map<string, Pick<Receipt, "trace">>();
   readonly #open = new Set<Receipt>();
   #count = 0;
 
@@ -95,13 +95,9 @@ export class Receipts {
    * and near caches of each shard that did not confirm by the deadline.
    */
   follow(followed: Followed, done: ReceiptListener): string {
-    const id = `${this.#node.self}.${this.#node.bootId.slice(0, 8)}.${++this.#count}`;
+    const id = this.#nextId();
     const receipt = new Receipt(id, followed, done);
-    this.#receipts.set(id, receipt);
-    if (this.#receipts.size > receiptsMax) {
-      const [oldest] = this.#receipts.keys();
-      if (oldest !== undefined) this.#receipts.delete(oldest);
-    }
+    this.#store(id, receipt);
     // ⚑ callers-before-traces
     if (this.#open.size >= followedMax && followed.isAwaited) this.#giveUpTrace(followed.began);
     if (this.#open.size >= followedMax) receipt.end(followed.began);
@@ -110,6 +106,24 @@ export class Receipts {
       this.#look(receipt, this.#node.clock.now());
     }
     return id;
+  }
+
+  /** Remembers an invalidation that all replicas of all `shards` have applied. Returns its id. */
+  addDelivered(delivered: Delivered, shards: ShardMap["shards"]): string {
+    const id = this.#nextId();
+    this.#store(id, new DeliveredReceipt(delivered, shards, this.#node.clock.now()));
+    return id;
+  }
+
+  #nextId(): string {
+    return `${this.#node.self}.${this.#node.bootId.slice(0, 8)}.${++this.#count}`;
+  }
+
+  #store(id: string, receipt: Pick<Receipt, "trace">): void {
+    this.#receipts.set(id, receipt);
+    if (this.#receipts.size <= receiptsMax) return;
+    const [oldest] = this.#receipts.keys();
+    if (oldest !== undefined) this.#receipts.delete(oldest);
   }
 
   /**
@@ -202,6 +216,36 @@ export class Receipts {
     const payload = encodeQuestion(question, this.#node.state.clusterVersion);
     const call = { to, method: "reach", payload, deadline, decode: reachAnswer.decode } as const;
     calls.call(call, (outcome) => heard(outcome.kind === "answered" ? outcome.answer : undefined));
+  }
+}
+
+type Delivered = Pick<Followed, "namespace" | "began" | "parts">;
+
+/** Holds one number per shard, and builds the trace on demand: few traces are ever read. */
+class DeliveredReceipt {
+  readonly #namespace: string;
+  readonly #began: Instant;
+  readonly #tookMs: number;
+  readonly #shards: ShardMap["shards"];
+  readonly #sequences: number[];
+
+  constructor({ namespace, began, parts }: Delivered, shards: ShardMap["shards"], now: Instant) {
+    this.#namespace = namespace;
+    this.#began = began;
+    this.#tookMs = Math.ceil(now - began);
+    this.#shards = shards;
+    this.#sequences = new Array(shards.length);
+    for (const part of parts) this.#sequences[part.shard] = part.sequence;
+  }
+
+  trace(now: Instant): Trace {
+    const parts = this.#shards.map(({ id, epoch, primary, backups }) => {
+      const members = primary === undefined ? backups : [primary, ...backups];
+      const copies = members.map(({ node }) => ({ name: node, ms: this.#tookMs }));
+      return { shard: id, epoch, sequence: this.#sequences[id] ?? 0, copies };
+    });
+    const ageMs = Math.max(0, Math.floor(now - this.#began));
+    return { namespace: this.#namespace, ageMs, parts, nearCaches: [] };
   }
 }
 
