@@ -1,13 +1,11 @@
 // Routes data requests: runs each locally, forwards it once to the shard's primary, or queues it
 // until there is one. Every request gets a response or an error by its deadline.
 
-import { emptyBytes } from "../base/bytes.js";
-import { counter, message, struct, text } from "../base/shape.js";
 import { after, earlier, type Instant } from "../base/time.js";
 import type { CallOutcome } from "../driver/peer-calls.js";
 import { nearTerms } from "../driver/shard/near-terms.js";
 import type { Executed, Respond } from "../driver/shard/shard-call.js";
-import { CacheError, type ErrorCode } from "../model/cache-error.js";
+import type { CacheError, ErrorCode } from "../model/cache-error.js";
 import {
   type DataRequest,
   isCopyRead,
@@ -17,7 +15,7 @@ import {
   waitMsOf,
 } from "../model/data-request.js";
 import { IdentitySource } from "../model/identity-source.js";
-import type { ClientId, NodeId, ShardId } from "../model/ids.js";
+import type { NodeId, ShardId } from "../model/ids.js";
 import { clientId } from "../model/ids.js";
 import { limits } from "../model/limits.js";
 import { isNeedsTime } from "../model/long-steps/signals.js";
@@ -27,19 +25,14 @@ import type { TraceContext } from "../model/trace-context.js";
 import type { AdminService } from "./admin/admin-service.js";
 import { CopyReads } from "./copy-reads.js";
 import type { DataNode } from "./data-node.js";
-import { DirectCall } from "./direct-call.js";
-import {
-  type ForwardAnswer,
-  type ForwardFormat,
-  forwardFormatOf,
-  forwardFormats,
-} from "./forward.js";
+import { type ForwardAnswer, forwardFormatOf } from "./forward.js";
 import { ForwardBatches, forwardBatchesSince, mayBatch } from "./forward-batches.js";
 import { giveBack, type HeldLease } from "./give-back.js";
 import { LoadRates } from "./load-rates.js";
 import { NearbyReads } from "./nearby-reads.js";
 import { NewNamespaces } from "./new-namespaces.js";
 import { Parking } from "./parking.js";
+import { endForwardedWait, PeerRequests } from "./peer-requests.js";
 import { RememberedReads } from "./remembered-reads.js";
 import {
   asOf,
@@ -50,20 +43,13 @@ import {
   RunningForwards,
   requestContextOf,
 } from "./request-context.js";
+import { afterUnknownAttempt, mayRetry, Refusals } from "./request-errors.js";
 import { shardOf } from "./request-shard.js";
-import { shardRecordView } from "./shard-record.js";
 
 /** The most parked requests that continue in one turn. Thousands would block it. */
 const resumedAtOnce = 512;
 /** Milliseconds for one forward before the owner is looked up again. */
 const forwardMs = 1000;
-/** Milliseconds that must be left before the owner is asked again. */
-const askAgainMsMin = 200;
-
-/** Names a step that waits at a shard's primary. */
-const endedWait = message(
-  struct({ shard: counter<ShardId>(), clientId: text<ClientId>(), requestSeq: counter() }),
-);
 
 /** One attempt of a request at another node. */
 type Forward = {
@@ -92,8 +78,7 @@ export class CacheService {
   /** The last map against which all forwards were checked. */
   #mapSeen: ShardMap | undefined;
   #stopped = false;
-  /** The last refusal. Requests that wait for the same shard share it: creating errors is slow. */
-  #refusal: { readonly shard: Shard | undefined; readonly error: CacheError } | undefined;
+  readonly #refusals: Refusals;
 
   /** @param control reads the present control state */
   constructor(node: DataNode, control: Pick<AdminService, "read">) {
@@ -105,83 +90,21 @@ export class CacheService {
     this.#copies = new CopyReads(node);
     this.#nearby = new NearbyReads(node, this.#copies);
     this.#remembered = new RememberedReads(node.clock);
-    for (const format of forwardFormats) this.#serve(format);
+    this.#refusals = new Refusals(node);
+    const peers = new PeerRequests(node, {
+      execute: (request, options, respond) => this.execute(request, options, respond),
+      abandon: (request, executed) => this.#unheard(request, executed),
+      isStopped: () => this.#stopped,
+    });
     this.#batches = new ForwardBatches(node, {
       conclude: (forward, outcome) => this.#conclude(forward, outcome),
-      serve: (request, terms, respond) => this.#serveBatched(request, terms, respond),
+      serve: (request, terms, respond) => peers.serveBatched(request, terms, respond),
     });
-    this.#serveEnds();
     node.onProgress(() => this.#progress());
     const isWaiting = () =>
       this.#forwards.size + this.#parking.length > 0 || this.#newNamespaces.isWaiting;
     node.onTick((now) => this.#tick(now), isWaiting);
     node.onStop(() => this.#stop());
-  }
-
-  /** Runs the requests that other nodes forward. */
-  #serve({ method, question, answer }: ForwardFormat): void {
-    const node = this.#node;
-    node.calls.serve(method, (call) => {
-      const forward = question.decode(call.payload);
-      const deadline = after(node.clock.now(), call.remaining);
-      const { epoch, trace } = forward;
-      const process = waitMsOf(forward.request) > 0 ? node.processOf(call.from) : undefined;
-      // What a process waits for would be lost once it has ended.
-      const isWanted = () => process === undefined || node.processOf(call.from) === process;
-      const options = { deadline, mayForward: false, epoch, trace, isWanted };
-      this.execute(forward.request, options, (executed) => {
-        // The forwarder has given up.
-        if (node.clock.now() >= deadline) this.#unheard(forward.request, executed);
-        call.reply(answer.encodePooled(this.#answerOf(forward.request, executed)));
-      });
-    });
-  }
-
-  #serveBatched(
-    request: DataRequest,
-    { epoch, now, deadline }: { epoch: number; now: Instant; deadline: Instant },
-    respond: (answer: ForwardAnswer) => void,
-  ): void {
-    const call = new DirectCall(now, deadline);
-    const started = !this.#stopped && call.start(this.#node, request, epoch) ? call : undefined;
-    const { reply } = call;
-    if (reply !== undefined) {
-      respond({ ok: true, reply });
-      return;
-    }
-    this.execute(request, { deadline, mayForward: false, epoch, started }, (executed) => {
-      respond(this.#answerOf(request, executed));
-    });
-  }
-
-  #answerOf(request: DataRequest, executed: Executed): ForwardAnswer {
-    return executed.ok ? executed : { shard: this.#recordOf(request), ...executed };
-  }
-
-  /** Ends the waits of callers that have left other nodes. */
-  #serveEnds(): void {
-    this.#node.calls.serve("end-wait", ({ payload, reply }) => {
-      const { shard, ...identity } = endedWait.decode(payload);
-      this.#node.shard(shard)?.endWait(identity);
-      reply(emptyBytes);
-    });
-  }
-
-  /** The caller of a step has left, and must take nothing from those who still wait. */
-  #left({ request, forwarded }: RequestContext): void {
-    if (forwarded === undefined || request.kind !== "step" || request.identity === undefined)
-      return;
-    const { shard, to } = forwarded;
-    const payload = endedWait.encode({ shard, ...request.identity });
-    const deadline = after(this.#node.clock.now(), forwardMs);
-    const question = {
-      to,
-      method: "end-wait",
-      payload,
-      deadline,
-      decode: () => undefined,
-    } as const;
-    this.#node.calls.call(question, () => undefined);
   }
 
   /** Runs a request. Calls `respond` exactly once, by the deadline at the latest. */
@@ -274,18 +197,18 @@ export class CacheService {
   #dispatch(ongoing: RequestContext, now: Instant): void {
     if (ongoing.done) return;
     if (this.#stopped) {
-      this.#giveUp(ongoing, "SHUTTING_DOWN", "this node is stopping");
+      this.#refuse(ongoing, "SHUTTING_DOWN", "this node is stopping");
       return;
     }
     ongoing.attempt++;
     ongoing.forwarded = undefined;
     if (now >= ongoing.options.deadline) {
-      this.#giveUp(ongoing, "DEADLINE_EXCEEDED", "the deadline passed");
+      this.#refuse(ongoing, "DEADLINE_EXCEEDED", "the deadline passed");
       return;
     }
     // ⚑ who-left-is-not-sent-on
     if (ongoing.options.caller?.hasLeft === true) {
-      this.#giveUp(ongoing, "DEADLINE_EXCEEDED", "the caller cancelled the request");
+      this.#refuse(ongoing, "DEADLINE_EXCEEDED", "the caller cancelled the request");
       return;
     }
     const map = this.#node.map();
@@ -376,7 +299,8 @@ export class CacheService {
   #ranHere(ongoing: RequestContext, shard: ShardId, executed: Executed): void {
     // ⚑ absent-as-of-now
     if (this.#mayBeBehind(ongoing, executed)) return;
-    if (executed.ok || !this.#mayRetry(ongoing, executed.error)) this.#finish(ongoing, executed);
+    if (executed.ok || !mayRetry(ongoing, executed.error, this.#node.clock))
+      this.#finish(ongoing, executed);
     else this.#again(ongoing, executed.error, shard);
   }
 
@@ -385,7 +309,7 @@ export class CacheService {
     if (executed.ok || executed.error.code !== "UNKNOWN_NAMESPACE" || ongoing.isCurrent)
       return false;
     if (!this.#newNamespaces.add(ongoing)) {
-      this.#giveUp(ongoing, "OVERLOADED", "too many pending requests for unknown namespaces");
+      this.#refuse(ongoing, "OVERLOADED", "too many pending requests for unknown namespaces");
     }
     return true;
   }
@@ -395,7 +319,7 @@ export class CacheService {
     ongoing.isCurrent = true;
     if (confirmed) this.#dispatch(ongoing, this.#node.clock.now());
     else
-      this.#giveUp(ongoing, "NO_LEADER", "unknown namespace, and no Raft leader to confirm that");
+      this.#refuse(ongoing, "NO_LEADER", "unknown namespace, and no Raft leader to confirm that");
   }
 
   #forward(ongoing: RequestContext, shard: Shard, to: NodeId, now: Instant): void {
@@ -407,7 +331,7 @@ export class CacheService {
     ongoing.forwarded = { shard: shard.id, epoch: shard.epoch, to };
     this.#forwards.add(ongoing);
     const { caller } = options;
-    if (caller !== undefined) caller.onLeave = () => this.#left(ongoing);
+    if (caller !== undefined) caller.onLeave = () => endForwardedWait(this.#node, ongoing);
     const request = asOf(ongoing.request, ongoing.begun, now);
     const isBounded = request.kind === "get" && request.readMode === "bounded";
     const askedWall = isBounded ? this.#node.clock.wall() : undefined;
@@ -459,7 +383,7 @@ export class CacheService {
         this.#dispatch(ongoing, this.#node.clock.now());
         return;
       }
-      if (answer.ok || !this.#mayRetry(ongoing, answer.error)) {
+      if (answer.ok || !mayRetry(ongoing, answer.error, this.#node.clock)) {
         // The owner is reachable again, so the other waiting requests follow.
         this.#askedInVain.delete(shard);
         this.#finish(ongoing, answer);
@@ -486,26 +410,6 @@ export class CacheService {
     return this.#askedInVain.get(shard.id) === shard && this.#parking.has(shard.id);
   }
 
-  /** Whether another attempt may succeed. */
-  #mayRetry(ongoing: RequestContext, error: CacheError): boolean {
-    const left = ongoing.options.deadline - this.#node.clock.now();
-    if (left <= 0 || ongoing.options.caller?.hasLeft === true) return false;
-    switch (error.code) {
-      case "NO_PRIMARY":
-        // An owner that has waited in vain would do so again.
-        if (left < askAgainMsMin) return false;
-        return ongoing.options.mayForward && ongoing.options.epoch === 0;
-      case "WRONG_OWNER":
-      case "STALE_EPOCH":
-      case "SHUTTING_DOWN":
-        return ongoing.options.mayForward && ongoing.options.epoch === 0;
-      case "INDETERMINATE":
-        return ongoing.options.mayForward && isRepeatable(ongoing.request);
-      default:
-        return false;
-    }
-  }
-
   /** Waits until the map shows what the error says, then tries again. */
   #again(ongoing: RequestContext, error: CacheError, shard: ShardId): void {
     if (error.outcome === "indeterminate") ongoing.maybeDone = true;
@@ -522,7 +426,7 @@ export class CacheService {
   #park(ongoing: RequestContext, shard: ShardId | undefined): void {
     ongoing.attempt++;
     if (this.#stopped) {
-      this.#giveUp(ongoing, "SHUTTING_DOWN", "this node is stopping");
+      this.#refuse(ongoing, "SHUTTING_DOWN", "this node is stopping");
       return;
     }
     // A node that is cut off will not find an owner soon.
@@ -531,7 +435,7 @@ export class CacheService {
       return;
     }
     if (this.#parking.add(ongoing, shard)) return;
-    this.#giveUp(ongoing, "OVERLOADED", "too many requests are waiting for a primary on this node");
+    this.#refuse(ongoing, "OVERLOADED", "too many requests are waiting for a primary on this node");
   }
 
   #progress(atTick = false): void {
@@ -608,7 +512,7 @@ export class CacheService {
     this.#stopped = true;
     const waiting = [...this.#parking.take(), ...this.#newNamespaces.takeAll()];
     for (const ongoing of [...this.#forwards.list(), ...waiting]) {
-      this.#giveUp(ongoing, "SHUTTING_DOWN", "this node is stopping");
+      this.#refuse(ongoing, "SHUTTING_DOWN", "this node is stopping");
     }
   }
 
@@ -623,7 +527,7 @@ export class CacheService {
     if (!this.#node.isCutOff()) {
       const which = shard === undefined ? "the cluster" : `shard ${shard.id}`;
       const text = `${which} has no serving primary that this node can reach`;
-      this.#giveUp(ongoing, "NO_PRIMARY", text);
+      this.#refuse(ongoing, "NO_PRIMARY", text);
       return;
     }
     const { request } = ongoing;
@@ -631,11 +535,7 @@ export class CacheService {
     const stale = isCopyRead(request) && shard && this.#copies.readStale(request, shard, now);
     if (stale) this.#finish(ongoing, { ok: true, reply: stale });
     else
-      this.#giveUp(ongoing, "NO_PRIMARY", "this node is partitioned from the cluster's majority");
-  }
-
-  #giveUp(ongoing: RequestContext, code: ErrorCode, message: string): void {
-    this.#refuse(ongoing, code, message);
+      this.#refuse(ongoing, "NO_PRIMARY", "this node is partitioned from the cluster's majority");
   }
 
   #refuseHop(ongoing: RequestContext, shard: Shard): void {
@@ -644,15 +544,7 @@ export class CacheService {
   }
 
   #refuse(ongoing: RequestContext, code: ErrorCode, message: string): void {
-    const shard = shardOf(this.#node.map(), ongoing.request);
-    let error = this.#refusal?.error;
-    if (this.#refusal?.shard !== shard || error?.code !== code || error.message !== message) {
-      const record = this.#recordOf(ongoing.request);
-      const isCutOff = code === "NO_PRIMARY" && this.#node.isCutOff();
-      const details = record && { details: isCutOff ? { ...record, isCutOff } : record };
-      error = new CacheError(code, message, details);
-      this.#refusal = { shard, error };
-    }
+    const error = this.#refusals.of(ongoing.request, code, message);
     this.#finish(ongoing, { ok: false, error });
   }
 
@@ -665,14 +557,7 @@ export class CacheService {
     if (identity?.clientId === this.#identities.clientId) {
       this.#identities.conclude(identity.requestSeq);
     }
-    if (!executed.ok && ongoing.maybeDone && executed.error.outcome === "refused") {
-      // The last attempt was refused, but an earlier one may have succeeded.
-      const { message, details } = executed.error;
-      const text = `${message}; an earlier attempt may have taken effect`;
-      ongoing.respond({ ok: false, error: new CacheError("INDETERMINATE", text, { details }) });
-      return;
-    }
-    ongoing.respond(executed);
+    ongoing.respond(ongoing.maybeDone ? afterUnknownAttempt(executed) : executed);
   }
 
   /** Gives a client's mutation an identity, so that it can be repeated safely. */
@@ -681,22 +566,10 @@ export class CacheService {
     if (!("identity" in request) || request.identity !== undefined) return;
     ongoing.request = { ...request, identity: this.#identities.next() };
   }
-
-  #recordOf(request: DataRequest): ReturnType<typeof shardRecordView> | undefined {
-    const map = this.#node.map();
-    const shard = shardOf(map, request);
-    return shard === undefined ? undefined : shardRecordView(map, shard);
-  }
 }
 
 /** The stamp of the load lease in an answer. */
 export function leaseOf(executed: Executed): number | undefined {
   const reply = executed.ok ? executed.reply : undefined;
   return reply?.kind === "get" ? reply.lease?.stamp : undefined;
-}
-
-/** Whether a request that may have taken effect can safely be sent again. */
-function isRepeatable(request: DataRequest): boolean {
-  // ⚑ repeat-needs-identity
-  return isRead(request) || !("identity" in request) || request.identity !== undefined;
 }

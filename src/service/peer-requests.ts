@@ -1,0 +1,107 @@
+// Serves the data requests that other nodes forward to this one, and cancels those that are blocked
+// when their callers disconnect.
+
+import { emptyBytes } from "../base/bytes.js";
+import { counter, message, struct, text } from "../base/shape.js";
+import { after, type Instant } from "../base/time.js";
+import type { Executed, Respond } from "../driver/shard/shard-call.js";
+import { type DataRequest, waitMsOf } from "../model/data-request.js";
+import type { ClientId, ShardId } from "../model/ids.js";
+import type { DataNode } from "./data-node.js";
+import { DirectCall } from "./direct-call.js";
+import { type ForwardAnswer, type ForwardFormat, forwardFormats } from "./forward.js";
+import type { ExecuteOptions, RequestContext } from "./request-context.js";
+import { shardRecordOf } from "./request-errors.js";
+
+const endWaitMs = 1000;
+
+/** Names a step that waits at a shard's primary. */
+const endedWait = message(
+  struct({ shard: counter<ShardId>(), clientId: text<ClientId>(), requestSeq: counter() }),
+);
+
+type Router = {
+  execute(request: DataRequest, options: ExecuteOptions, respond: Respond): void;
+  /** Releases what a response grants, because nobody will receive it. */
+  abandon(request: DataRequest, executed: Executed): void;
+  isStopped(): boolean;
+};
+
+export class PeerRequests {
+  readonly #node: DataNode;
+  readonly #router: Router;
+
+  constructor(node: DataNode, router: Router) {
+    this.#node = node;
+    this.#router = router;
+    for (const format of forwardFormats) this.#serve(format);
+    this.#serveEnds();
+  }
+
+  #serve({ method, question, answer }: ForwardFormat): void {
+    const node = this.#node;
+    node.calls.serve(method, (call) => {
+      const forward = question.decode(call.payload);
+      const deadline = after(node.clock.now(), call.remaining);
+      const { epoch, trace } = forward;
+      const process = waitMsOf(forward.request) > 0 ? node.processOf(call.from) : undefined;
+      // What a process waits for would be lost once it has ended.
+      const isWanted = () => process === undefined || node.processOf(call.from) === process;
+      const options = { deadline, mayForward: false, epoch, trace, isWanted };
+      this.#router.execute(forward.request, options, (executed) => {
+        // The forwarder has given up.
+        if (node.clock.now() >= deadline) this.#router.abandon(forward.request, executed);
+        call.reply(answer.encodePooled(this.#answerOf(forward.request, executed)));
+      });
+    });
+  }
+
+  serveBatched(
+    request: DataRequest,
+    { epoch, now, deadline }: { epoch: number; now: Instant; deadline: Instant },
+    respond: (answer: ForwardAnswer) => void,
+  ): void {
+    const call = new DirectCall(now, deadline);
+    const started =
+      !this.#router.isStopped() && call.start(this.#node, request, epoch) ? call : undefined;
+    const { reply } = call;
+    if (reply !== undefined) {
+      respond({ ok: true, reply });
+      return;
+    }
+    this.#router.execute(request, { deadline, mayForward: false, epoch, started }, (executed) => {
+      respond(this.#answerOf(request, executed));
+    });
+  }
+
+  #answerOf(request: DataRequest, executed: Executed): ForwardAnswer {
+    return executed.ok
+      ? executed
+      : { shard: shardRecordOf(this.#node.map(), request), ...executed };
+  }
+
+  /** Ends the waits of callers that have left other nodes. */
+  #serveEnds(): void {
+    this.#node.calls.serve("end-wait", ({ payload, reply }) => {
+      const { shard, ...identity } = endedWait.decode(payload);
+      this.#node.shard(shard)?.endWait(identity);
+      reply(emptyBytes);
+    });
+  }
+}
+
+/** The caller of a step has left, and must take nothing from those who still wait. */
+export function endForwardedWait(node: DataNode, { request, forwarded }: RequestContext): void {
+  if (forwarded === undefined || request.kind !== "step" || request.identity === undefined) return;
+  const { shard, to } = forwarded;
+  const payload = endedWait.encode({ shard, ...request.identity });
+  const deadline = after(node.clock.now(), endWaitMs);
+  const question = {
+    to,
+    method: "end-wait",
+    payload,
+    deadline,
+    decode: () => undefined,
+  } as const;
+  node.calls.call(question, () => undefined);
+}

@@ -1,0 +1,81 @@
+// The errors of routed requests: which ones allow a retry, and what the caller receives.
+
+import type { Executed } from "../driver/shard/shard-call.js";
+import { CacheError, type ErrorCode } from "../model/cache-error.js";
+import { type DataRequest, isRead } from "../model/data-request.js";
+import type { Shard, ShardMap } from "../model/shard-map.js";
+import type { Clock } from "../ports/clock.js";
+import type { DataNode } from "./data-node.js";
+import type { RequestContext } from "./request-context.js";
+import { shardOf } from "./request-shard.js";
+import { shardRecordView } from "./shard-record.js";
+
+/** Milliseconds that must be left before the owner is asked again. */
+const askAgainMsMin = 200;
+
+/** Whether another attempt may succeed. */
+export function mayRetry(ongoing: RequestContext, error: CacheError, clock: Clock): boolean {
+  const left = ongoing.options.deadline - clock.now();
+  if (left <= 0 || ongoing.options.caller?.hasLeft === true) return false;
+  switch (error.code) {
+    case "NO_PRIMARY":
+      // An owner that has waited in vain would do so again.
+      if (left < askAgainMsMin) return false;
+      return ongoing.options.mayForward && ongoing.options.epoch === 0;
+    case "WRONG_OWNER":
+    case "STALE_EPOCH":
+    case "SHUTTING_DOWN":
+      return ongoing.options.mayForward && ongoing.options.epoch === 0;
+    case "INDETERMINATE":
+      return ongoing.options.mayForward && isRepeatable(ongoing.request);
+    default:
+      return false;
+  }
+}
+
+/** Whether a request that may have taken effect can safely be sent again. */
+function isRepeatable(request: DataRequest): boolean {
+  // ⚑ repeat-needs-identity
+  return isRead(request) || !("identity" in request) || request.identity !== undefined;
+}
+
+/** The result for the caller if an earlier attempt may have succeeded: never a plain refusal. */
+export function afterUnknownAttempt(executed: Executed): Executed {
+  if (executed.ok || executed.error.outcome !== "refused") return executed;
+  const { message, details } = executed.error;
+  const text = `${message}; an earlier attempt may have taken effect`;
+  return { ok: false, error: new CacheError("INDETERMINATE", text, { details }) };
+}
+
+/** Errors carry this so that the caller can correct its map. */
+export function shardRecordOf(
+  map: ShardMap,
+  request: DataRequest,
+): ReturnType<typeof shardRecordView> | undefined {
+  const shard = shardOf(map, request);
+  return shard === undefined ? undefined : shardRecordView(map, shard);
+}
+
+/** Creating errors is slow, so consecutive equal refusals for one shard share an error. */
+export class Refusals {
+  readonly #node: DataNode;
+  #shard: Shard | undefined;
+  #error: CacheError | undefined;
+
+  constructor(node: DataNode) {
+    this.#node = node;
+  }
+
+  of(request: DataRequest, code: ErrorCode, message: string): CacheError {
+    const map = this.#node.map();
+    const shard = shardOf(map, request);
+    const last = this.#error;
+    if (this.#shard === shard && last?.code === code && last.message === message) return last;
+    const record = shardRecordOf(map, request);
+    const isCutOff = code === "NO_PRIMARY" && this.#node.isCutOff();
+    const details = record && { details: isCutOff ? { ...record, isCutOff } : record };
+    this.#shard = shard;
+    this.#error = new CacheError(code, message, details);
+    return this.#error;
+  }
+}
