@@ -1,5 +1,5 @@
-// The operators' commands and their answers, with the times at which they began and ended. Separate
-// from the clients' history, whose operations concern one key or namespace.
+// The history of admin commands and their responses in a test run, with start and end times. It is
+// separate from the clients' history, whose operations concern one key or namespace.
 
 /** Namespaces that operators change concurrently; they hold no data. */
 export const operatorNamespaces = ["op-a", "op-b", "op-c"];

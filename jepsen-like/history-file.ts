@@ -1,6 +1,5 @@
-// A history as a file of JSON lines, the same in both worlds: one line where an operation begins
-// and one where it ends, ordered by time, so that other checkers can judge it too. Reads such
-// files, also those of other tools.
+// Writes and reads a history of client operations as JSON lines: one line for each start and each
+// end, ordered by time. Other tools can check these files, and this suite can check theirs.
 
 import { type Action, type Answer, History, type Operation } from "./history.js";
 import type { ImpliedOperation } from "./implied.js";

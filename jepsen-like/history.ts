@@ -1,5 +1,5 @@
-// The clients' operations and results, with begin and end in the world's own time. Checkers use
-// nothing else, so they can judge forged histories too.
+// The history of a test run: the clients' operations and results, with start and end times.
+// Checkers use nothing else, so they can be tested on hand-made histories.
 
 /** It happened, it surely did not, or nobody knows. */
 export type Ending = "ok" | "fail" | "info";

@@ -1,5 +1,5 @@
-// Operations that a history's file adds to those of the clients: nobody requested them, but they
-// may have taken effect. With them, other checkers need to know nothing of this cluster.
+// Adds implicit operations to an exported history: changes that no client requested, but that may
+// have taken effect. With them, external checkers need no knowledge of Holdfast.
 
 import { utf8 } from "../src/base/bytes.js";
 import { slotOf } from "../src/model/slot.js";

@@ -1,5 +1,5 @@
-// The callers of `getOrLoad`, their results, and the changes of the rows behind their keys.
-// Separate from the clients' history, since a load consists of three operations.
+// The history of `getOrLoad` calls in a test run, and of the changes to the database rows behind
+// their keys. It is separate from the clients' history, since a load consists of three operations.
 
 /** The namespace for loads; nothing else writes to it. */
 export const loadedNamespace = {

@@ -1,5 +1,5 @@
-// Events of the world during a run, besides what its clients saw: faults, epochs, serving nodes.
-// Stored as JSON lines in their own file, so that the history's file holds only operations.
+// The cluster events of a test run: faults, epochs, serving nodes. Stored as JSON lines in their
+// own file, so that the history's file holds only operations.
 
 /** A fault, from its beginning until it was undone. */
 export type FaultEvent = {

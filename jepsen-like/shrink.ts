@@ -1,4 +1,4 @@
-// Makes a failing plan small: as few faults as the failure needs, then as short as possible, and
+// Minimizes a failing test plan: as few faults as the failure needs, then as short as possible, and
 // with as few clients, keys and shards. Every step must fail by the same checker.
 
 import type { Plan, PlannedFault } from "./scenarios/plan.js";

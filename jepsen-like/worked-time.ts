@@ -1,5 +1,5 @@
-// The clock for searches with a time limit: processor time, since other work on the machine must
-// not change what they find.
+// Measures the checkers' time limits in CPU time, so that other work on the machine does not change
+// their results.
 
 /** Milliseconds that this process has used of any core. */
 export function workedMs(): number {

@@ -9,10 +9,11 @@ const unknownText =
   "The count is known only if the old primary rejoins with its data intact.";
 
 const durableTexts = {
-  closed: "closed: durable namespaces were closed for recovery; a later row has the outcome.",
+  closed:
+    "closed: durable namespaces were unavailable during recovery; a later row has the outcome.",
   exact: "exact: durable namespaces were recovered with every acknowledged insync write.",
   lossy: "lossy: durable namespaces may lack recent writes, and deleted items may be back.",
-  lost: "lost: no node had the durable namespaces, so they reopened empty.",
+  lost: "lost: no node had the data of the durable namespaces, so they restarted empty.",
 };
 
 function staleText(namespaces: readonly string[]): string {

@@ -1,4 +1,5 @@
-// `cachectl namespace recover`: ends a namespace's wait for missing journals, or for lost locks.
+// `cachectl namespace recover`: reopens a durable namespace without waiting for the missing nodes
+// that have its data, or grants locks again without waiting for lost ones to expire.
 
 import type { Command } from "commander";
 import { argument, type RegisterVerb } from "../verb.js";
@@ -8,7 +9,10 @@ export function addNamespaceRecover(namespace: Command, register: RegisterVerb):
     .command("recover")
     .description("reopen a durable namespace without its missing nodes; may lose writes")
     .argument("<name>")
-    .option("--locks", "instead, grant locks again although lost ones may still be held");
+    .option(
+      "--locks",
+      "instead, resume granting locks before those lost in a failure have expired",
+    );
   register<{ locks?: boolean }>(recover, async (context, call) => {
     const name = argument(call, 0);
     const locks = call.options.locks === true;
@@ -16,7 +20,7 @@ export function addNamespaceRecover(namespace: Command, register: RegisterVerb):
     const { id: shards, index } = await context.change(`recovering ${name}`, work);
     const what = locks ? "lost locks" : "missing nodes";
     return context.emit({ name, shards, index }, () => {
-      if (shards === 0) return `${name} does not wait for ${what}`;
+      if (shards === 0) return `${name} is not waiting for ${what}`;
       const next = locks ? "" : "; cachectl losses shows the outcome";
       return `${name} no longer waits for ${what}${next}`;
     });

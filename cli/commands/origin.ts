@@ -86,7 +86,7 @@ function failedTable(failed: readonly FailedItemView[]): string {
 }
 
 function workersTable(workers: readonly OriginWorkerView[]): string {
-  if (workers.length === 0) return "no worker is connected";
+  if (workers.length === 0) return "no origin worker is connected";
   const right = (head: string) => ({ head, align: "right" }) as const;
   const counters = ["LAG", "CHANGES", "INVALIDATED", "LOADS", "WRITES", "FAILURES", "MISMATCHES"];
   const rows = workers.map((worker) => [

@@ -60,7 +60,8 @@ function addSurvive(region: Command, register: RegisterVerb): void {
       throw new UsageError(`invalid failure domain "${wanted}": expected zone or region`);
     }
     const { home } = await regionsOf(context);
-    if (home === null) throw new UsageError("set a home first: `cachectl region home <region>`");
+    if (home === null)
+      throw new UsageError("set a home region first: `cachectl region home <region>`");
     const next = call.options.in === undefined ? {} : { next_region: call.options.in };
     return change(context, { survive: wanted, ...next }, call.options.dryRun);
   });

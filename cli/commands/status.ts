@@ -86,7 +86,7 @@ function homeText({ regions, nodes, shards }: ClusterStatus): [string, string][]
   const meanwhile =
     shards.serving === shards.total
       ? "other regions are serving its shards"
-      : `its shards wait for region_patience; ${cure}`;
+      : `its shards are unavailable until the region_patience timeout; ${cure}`;
   if (!isThere) return [["home", `${home}, unreachable: ${meanwhile}`]];
   const survived =
     leftOut.length > 0 ? `node only, since ${leftOut.join(", ")} is out of sync` : survive;

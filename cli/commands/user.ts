@@ -70,7 +70,7 @@ function addRevoke(user: Command, register: RegisterVerb): void {
     .description("revoke a role, tokens or certificates immediately")
     .argument("<name>")
     .argument("[role]", roles.join(", "))
-    .argument("[namespaces...]", "exactly as they were granted")
+    .argument("[namespaces...]", "the namespaces, exactly as they were granted")
     .option("--token <id>", "token ID: the 12 characters after hf_ (repeatable)", collected)
     .option("--all-tokens", "revoke all of the user's tokens")
     .option("--certificates", "revoke all certificates issued to the user so far");

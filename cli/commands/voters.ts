@@ -83,7 +83,8 @@ async function change(
     const { view, nodes } = await leaderView(context);
     return view !== undefined && isDone(view, nodes);
   });
-  const isSo = changed === undefined ? "the voters already match" : "the voters have changed";
+  const isSo =
+    changed === undefined ? "the voters are already as requested" : "the voters have changed";
   return reached(context, isSo, isDone);
 }
 

@@ -1,5 +1,5 @@
-// `npm run chaos -- --check FILE`: judges a history file with the suite's checkers, whether it
-// comes from either world or from another tool.
+// `npm run chaos -- --check FILE`: runs the consistency checkers on a history file, from a
+// simulated run, a run against real processes, or another tool.
 
 import { utf8 } from "../../src/base/bytes.js";
 import { slotOf } from "../../src/model/slot.js";

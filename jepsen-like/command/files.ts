@@ -1,4 +1,5 @@
-// Files that the command line writes and reads: histories with their events, plans, pages.
+// Reads and writes the files of `npm run chaos`: histories with their events, fault plans and HTML
+// reports.
 
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";

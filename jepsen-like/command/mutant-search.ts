@@ -1,5 +1,6 @@
-// The program that mutant-command.ts builds with a mutant. Its arguments are the scenarios to
-// search, separated by commas, and the options of `npm run chaos`.
+// Searches for a seed that exposes a deliberately injected bug (a mutant). mutant-command.ts builds
+// and runs this program, with a comma-separated list of scenarios and the options of `npm run
+// chaos`.
 
 import { killedBy, type Trial } from "../mutants/judge.js";
 import { directedSeeds, swarm } from "../mutants/mutant.js";

@@ -1,4 +1,5 @@
-// `npm run chaos -- --mutants`: the mutation gate, with its results as a table or JSON.
+// `npm run chaos -- --mutants`: mutation testing. It removes each protocol rule in turn, expects a
+// test to fail, and prints the results as a table or JSON.
 
 import { catalogue } from "../mutants/catalogue.js";
 import { killTable, mutantsJson } from "../mutants/kill-table.js";

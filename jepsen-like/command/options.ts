@@ -18,12 +18,12 @@ export const usage = `usage: npm run chaos -- [options]      (npm run -s chaos: 
                       that failed, else of the last
   --report FILE.html  write the same run, the file of --check, or the kill table of --mutants
                       as a page
-  --mutants           take one rule of the protocol away at a time, and demand that it is found;
-                      with --scenario only what that scenario shall find
+  --mutants           remove each protocol rule in turn, and expect a check to fail;
+                      with --scenario, only the rules that this scenario tests
   --mutant NAME       remove one rule and search seeds until a guarantee is violated;
                       NAME is a mutant's or a marker's (⚑ NAME)
   --plan FILE.json    run a plan, as the shrinker prints it
-  --check FILE        judge a history file, also one made elsewhere
+  --check FILE        check a history file, which may come from another tool
   --trace             print every event of the run (one seed)
   --verbose           also print the coverage counters and the longest outage per fault
   --json              print one JSON object and nothing else

@@ -1,5 +1,5 @@
-// `npm run chaos` in the simulated world: runs seeds on all cores, or one plan, reports failures
-// and coverage, and shrinks the first failure.
+// `npm run chaos` in the simulator: runs seeds on all cores, or one saved fault plan, reports
+// failures and coverage, and shrinks the first failure.
 
 import { takeCheckCounts } from "../invariants/violation.js";
 import { type FinishedJob, runSeeds } from "../pool/seed-pool.js";

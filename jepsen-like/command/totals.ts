@@ -1,4 +1,5 @@
-// Adds up the results of all seeds, and names what is missing for the run to count.
+// Sums the results of all seeds, and lists the required events, such as failovers, that never
+// occurred.
 
 import type { FinishedJob } from "../pool/seed-pool.js";
 import {

@@ -1,5 +1,5 @@
-// Plans that once failed and must pass now. They are stored as plans, not as seeds: the meaning of
-// a seed changes with the suite, that of a plan does not.
+// Regression tests that replay fault plans that once failed. They are stored as plans, not as
+// seeds, because the plan that a seed generates changes with the suite.
 import { readdirSync, readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import { simulator } from "../pool/bundled-simulator.js";

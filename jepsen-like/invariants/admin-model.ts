@@ -1,6 +1,7 @@
-// Checks the operators' history against a sequential model of the control state, one namespace at a
-// time: there must be an order of all changes that agrees with real time, with the log indexes in
-// the answers, and with the final state. Repeated requests must have had one effect.
+// Checks the history of admin commands against a sequential model of the control state, one
+// namespace at a time: there must be an order of all changes that agrees with real time, with the
+// log indexes in the responses, and with the final state. Repeated requests must have had one
+// effect.
 
 import type { HandOverRecord } from "../../src/control/state/operation.js";
 import {

@@ -1,6 +1,6 @@
-// Asynchronous writes (I20, judged only by what clients saw). Within an epoch they are
-// linearizable. After a failover an acknowledged one may be gone, but only beyond the sequence that
-// the loss record says was kept.
+// Checks asynchronously replicated writes against the clients' history (invariant I20). Under one
+// primary they must be linearizable. A failover may lose an acknowledged one, but only if the
+// cluster's data loss record covers it.
 
 import { utf8 } from "../../src/base/bytes.js";
 import type { LossRecord } from "../../src/control/state/control-state.js";

@@ -1,6 +1,6 @@
-// I31: no shard begins empty while its items are within reach. The leader may not reach a copy that
-// others reach, a region that is cut off comes back, one node after the other, and a node that was
-// stopped has said that it comes back.
+// Checks that no shard restarts empty while its data is still obtainable (invariant I31): on a
+// replica that only other nodes can reach, in a region that is recovering from a partition, or on a
+// node that shut down gracefully and is expected back.
 
 import type { ControlState } from "../../src/control/state/control-state.js";
 import { isCurrent, isEligible } from "../../src/control/state/registry.js";

@@ -1,5 +1,5 @@
-// I17: after `Effective(v)` is committed no primary replies under an older config of the namespace.
-// Checked when an answer leaves its node, on the copy that gave it.
+// Checks that once a change of namespace settings is reported as effective, no primary responds
+// under the older settings (invariant I17). Each response is checked as it leaves its node.
 
 import type { Attempt, Question } from "../world/sim/sim-listener.js";
 import type { RunningNode } from "../world/sim/sim-node.js";

@@ -1,5 +1,6 @@
-// I4, I5, I6, I12 and I15 over the control states of all nodes: each may only change by the rules,
-// and equal applied indexes mean equal states. Also tells the other checkers the newest state.
+// Checks the control plane state of all nodes: every transition must be legal, and equal Raft
+// indexes must have equal states (invariants I4, I5, I6, I12, I15). Also gives the other checkers
+// the newest state.
 
 import { type ControlState, initialControlState } from "../../src/control/state/control-state.js";
 import { brokenInvariant, brokenState } from "../../src/control/state/invariants.js";

@@ -1,4 +1,5 @@
-// I21: copies at the same sequence are equal. Compared during the run and at its end.
+// Checks that replicas at the same sequence number hold the same data (invariant I21), during the
+// run and at its end.
 
 import type { ShardDriver } from "../../src/driver/shard/shard-driver.js";
 import type { ShardTime } from "../../src/model/ids.js";

@@ -1,5 +1,6 @@
-// Exact bounds of a counter that only grows: a read shows at least every increment acknowledged
-// before it began, and at most every one that may have taken effect by its end (I10, I16).
+// Checks the reads of a counter that only grows: a read shows at least every increment acknowledged
+// before it began, and at most every one that may have taken effect by its end (invariants I10,
+// I16).
 
 import { type Operation, operationText } from "../history.js";
 import { demand } from "./violation.js";

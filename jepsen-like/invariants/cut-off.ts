@@ -1,5 +1,5 @@
-// I7 as clients can see it: a primary that was cut off answers nobody after its lease. Its epoch
-// distinguishes its answers from those of its successor.
+// Checks in the clients' history that a partitioned primary stops responding once its lease has
+// expired (invariant I7). The epoch in a response distinguishes it from its successor.
 
 import { type History, operationText } from "../history.js";
 import { demand } from "./violation.js";

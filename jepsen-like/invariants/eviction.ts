@@ -1,4 +1,4 @@
-// I42: no record evicts an item that its namespace's policy protects.
+// Checks that no item is evicted if its namespace's eviction policy protects it (invariant I42).
 
 import { fromUtf8 } from "../../src/base/bytes.js";
 import type { DataRecord } from "../../src/model/data-record.js";

@@ -1,5 +1,6 @@
-// Items expire by their TTL and not before: expired data is never returned, and acknowledged
-// in-sync data stays until then. TTLs run in shard time, so true time gets some tolerance.
+// Checks that items expire on time: expired data is never returned, and acknowledged `insync`
+// writes stay until their TTL ends. TTLs run on the shard's clock, so some drift from true time is
+// allowed.
 
 import { type Operation, operationText } from "../history.js";
 import { demand } from "./violation.js";

@@ -1,5 +1,6 @@
-// I23: a linearizable read that begins after an invalidation was acked returns nothing that it
-// killed, in any epoch. Judged by sequences for tags and keys, by real time for flushes.
+// Checks that a linearizable read that starts after an acknowledged invalidation never returns an
+// invalidated value, even across failovers (invariant I23). It compares sequence numbers for tags
+// and keys, and real time for flushes.
 
 import { utf8 } from "../../src/base/bytes.js";
 import { slotOf } from "../../src/model/slot.js";

@@ -1,6 +1,6 @@
-// Is there one order of the operations on one object that agrees with real time and with every
-// client's answers? The search of Wing and Gong with Lowe's memory of visited places, as in
-// Porcupine, with three shortcuts that lose no order:
+// The linearizability checker: searches for an order of one object's operations that agrees with
+// real time and with every response. It uses the algorithm of Wing and Gong with Lowe's
+// memoization, as Porcupine does, and three optimizations that miss no valid order:
 //
 // - A read that the present state explains is taken at once: moving it to the front of any order
 //   keeps that order legal.

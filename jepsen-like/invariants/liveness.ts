@@ -1,4 +1,5 @@
-// I22: the state that a healed cluster must reach within a limit. Names what is missing.
+// Checks that the cluster recovers fully within a time limit once all faults have ended (invariant
+// I22), and reports what has not recovered.
 
 import type { ControlState } from "../../src/control/state/control-state.js";
 import { holdsItems } from "../../src/control/state/registry.js";

@@ -1,5 +1,6 @@
-// Load leases (PROTOCOL §C4): one caller may load a key at a time, and a value loaded before an
-// invalidation is never seen after it, whichever of the two reached its primary last.
+// Checks stampede protection (PROTOCOL §C4): only one caller at a time may load a key, and a value
+// loaded before an invalidation is never read after it, whichever of the two reached the primary
+// last.
 
 import { isEmpty, type LoadHistory, type LoadRead } from "../load-history.js";
 import { demand } from "./violation.js";

@@ -1,6 +1,6 @@
-// Watched maps: every stream begins with a whole map and continues with changes in order. The
-// client's map must equal, version by version, the node's map at the time of sending, cover every
-// slot once (I12), and never go back.
+// Checks the streams of shard map updates. Each starts with a full map, followed by changes in
+// order. The client's map must equal the node's at every version, cover each slot once (invariant
+// I12), and never regress.
 
 import type { NodeAddress } from "../../src/model/shard-map.js";
 import { slotCount } from "../../src/model/slot.js";

@@ -1,6 +1,6 @@
-// A set to which every member is added once, under its own key by an increment of 1, and read at
-// the end. An acknowledged member that is gone was lost, a 2 took effect twice, and a member whose
-// add was refused is a phantom (I10, I16).
+// Detects lost and duplicated writes (invariants I10, I16). Each key is incremented once and read
+// at the end: a missing key is a lost write if it was acknowledged, a value of 2 is a duplicate,
+// and a key whose increment was rejected must not exist.
 
 import { type Operation, operationText } from "../history.js";
 import { isLossOf, type Loss } from "./async-writes.js";

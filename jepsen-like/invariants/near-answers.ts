@@ -1,5 +1,6 @@
-// Checks the answers of near caches: no value that was replaced, deleted or invalidated more than a
-// second ago, and none killed by an invalidation that waited for near caches (I23).
+// Checks reads from client-side (near) caches. They must not return a value that was replaced,
+// deleted or invalidated more than a second ago, or whose invalidation waited for near caches
+// (invariant I23).
 
 import { type History, type Operation, operationText } from "../history.js";
 import { isKilled } from "./invalidations.js";

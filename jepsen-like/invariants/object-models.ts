@@ -1,5 +1,5 @@
-// The sequential objects as clients see them: a register under one key, and a counter under one
-// key. Also prepares a key's operations for the search.
+// The sequential models for the linearizability checker: a register and a counter, each under one
+// key. Also converts a key's operations to the checker's input.
 
 import type { Action, Answer, Operation } from "../history.js";
 import type { Model, Timed } from "./linearizability.js";

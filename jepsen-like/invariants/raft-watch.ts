@@ -1,4 +1,5 @@
-// I1, I2, I3 and I5 over the Raft cores of all nodes, by the checker of raft/.
+// Applies the Raft safety checks of raft-group.ts to all simulated nodes (invariants I1, I2, I3,
+// I5).
 
 import { AssertionError } from "../../src/base/assert.js";
 import type { NodeId } from "../../src/model/ids.js";

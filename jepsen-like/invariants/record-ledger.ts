@@ -1,5 +1,6 @@
-// Every record that any copy applied, which of them each new epoch gave up, and which of them
-// clients were told about. I9, I10, I16 and I20 follow from these.
+// Tracks every replication record that any replica applied, which of them each failover discarded,
+// and which were acknowledged to clients. From this it detects diverged replicas, and lost or
+// duplicated writes (invariants I9, I10, I16, I20).
 
 import type { LossRecord } from "../../src/control/state/control-state.js";
 import type { DataRecord } from "../../src/model/data-record.js";

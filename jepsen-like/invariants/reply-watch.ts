@@ -1,5 +1,6 @@
-// Compares a reply with the state of all copies at the moment it leaves its node: I8, I11, I13, and
-// the acknowledgements on which I10 and I20 rest.
+// Checks each reply against the state of all replicas as it leaves its node: its sender must be
+// entitled to serve, and its data must be sufficiently replicated (invariants I8, I10, I11, I13,
+// I20).
 
 import { type DataReply, isRead } from "../../src/model/data-request.js";
 import type { Shard } from "../../src/model/shard-map.js";

@@ -1,5 +1,6 @@
-// I7: at every instant at most one node may serve a given slot as primary. Every node is asked by
-// its own predicate and clock, even paused ones: they may be in the middle of a reply.
+// Checks for split brain: at most one node may serve a slot as primary at any instant (invariant
+// I7). Each node is evaluated on its own clock, including paused ones, which may be in the middle
+// of a reply.
 
 import type { ShardDriver } from "../../src/driver/shard/shard-driver.js";
 import type { NodeId, ShardId } from "../../src/model/ids.js";

@@ -1,5 +1,5 @@
-// Compares the order of versions with real time: a fast and complete check of everything that has a
-// version, within the limits in which both must agree.
+// Checks that the item versions in responses increase in real-time order, wherever the consistency
+// model promises that. It is fast enough to cover every operation that has a version.
 
 import type { Operation } from "../history.js";
 import { operationText } from "../history.js";

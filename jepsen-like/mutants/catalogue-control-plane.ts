@@ -1,5 +1,5 @@
-// Mutants of the control plane apart from leases (PROTOCOL §2, R7, §8, §9): effective configs,
-// operators' requests, checksums, and the stream of map changes.
+// Mutation tests for the control plane apart from leases (PROTOCOL §2, R7, §8, §9): propagation of
+// settings, admin requests, checksums, and the stream of shard map updates.
 
 import { alwaysFalse, dropped, replaced, valued, without } from "./change.js";
 import type { Mutant } from "./mutant.js";

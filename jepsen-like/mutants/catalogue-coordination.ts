@@ -1,4 +1,4 @@
-// Mutants of locks and rate limits (PROTOCOL §17).
+// Mutation tests for locks and rate limits (PROTOCOL §17).
 
 import { dropped, replaced } from "./change.js";
 import type { Mutant } from "./mutant.js";

@@ -1,4 +1,4 @@
-// Mutants of reads that a copy other than the primary answers (PROTOCOL §9).
+// Mutation tests for reads from replicas (PROTOCOL §9).
 
 import { alwaysFalse, replaced, valued, whenTrueOnly, without } from "./change.js";
 import type { Mutant } from "./mutant.js";

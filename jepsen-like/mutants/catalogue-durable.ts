@@ -1,4 +1,4 @@
-// Mutants of the journal and of the recovery of durable namespaces (PROTOCOL §21).
+// Mutation tests for the write-ahead log and the recovery of durable namespaces (PROTOCOL §21).
 
 import { alwaysFalse, alwaysTrue, dropped, replaced, valued, without } from "./change.js";
 import type { Mutant } from "./mutant.js";

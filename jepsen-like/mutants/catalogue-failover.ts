@@ -1,11 +1,9 @@
-// Mutants of failover and planned hand-overs (PROTOCOL §6, §7): who may take over and when, the
-// effects of a release, and the records of losses.
-// Some rules are enforced in more than one place, so removing a single line does not break them. A
-// copy outside the in-sync set is refused as candidate at the choice and by the entry; a proposal
-// by anybody but the present primary, by its epoch and its name; a record of an older epoch, by the
-// fence, its round and its sender; a frame for an earlier process, by its address and its round.
-// The wait after an aborted hand-over is kept in the entry, at the node and at the leader. And a
-// position of an older round is harmless, since an in-sync copy only advances within an epoch.
+// Mutation tests for failovers and planned handovers (PROTOCOL §6, §7): which replica may take over
+// and when, and how data loss is recorded. Some rules are enforced in several places, so removing
+// one line does not break them: the rejection of out-of-sync candidates, of a former primary's
+// proposals, of records from older epochs and of frames for an earlier process, and the wait after
+// an aborted handover. An outdated position report is harmless, since an in-sync replica only
+// advances within an epoch.
 
 import {
   alwaysFalse,

@@ -1,4 +1,4 @@
-// Mutants of how hot keys are treated (PROTOCOL §15).
+// Mutation tests for the handling of hot keys (PROTOCOL §15).
 
 import { alwaysFalse, alwaysTrue, replaced } from "./change.js";
 import type { Mutant } from "./mutant.js";

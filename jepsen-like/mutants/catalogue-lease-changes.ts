@@ -1,4 +1,4 @@
-// Mutants of changes of the lease's length (PROTOCOL §4).
+// Mutation tests for changing the lease duration of a running cluster (PROTOCOL §4).
 
 import { alwaysFalse, whenTrueOnly } from "./change.js";
 import type { Mutant } from "./mutant.js";

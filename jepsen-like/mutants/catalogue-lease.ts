@@ -1,4 +1,4 @@
-// Mutants of leases and failure detection (PROTOCOL §4).
+// Mutation tests for leases and failure detection (PROTOCOL §4).
 
 import { alwaysTrue, dropped, replaced, valued, whenTrueOnly, without } from "./change.js";
 import type { Mutant } from "./mutant.js";

@@ -1,4 +1,4 @@
-// Mutants of links between clusters (PROTOCOL §20).
+// Mutation tests for forwarding invalidations between clusters (PROTOCOL §20).
 
 import {
   alwaysFalse,

@@ -1,4 +1,4 @@
-// Mutants of load leases (PROTOCOL §C4).
+// Mutation tests for load leases, which prevent cache stampedes (PROTOCOL §C4).
 
 import { alwaysTrue, dropped, valued, without } from "./change.js";
 import type { Mutant } from "./mutant.js";

@@ -1,4 +1,4 @@
-// Mutants of the rules for full caches (PROTOCOL §C2).
+// Mutation tests for eviction and memory limits (PROTOCOL §C2).
 
 import { alwaysTrue, dropped, valued } from "./change.js";
 import type { Mutant } from "./mutant.js";

@@ -1,5 +1,5 @@
-// Mutants of merges (PROTOCOL §7, ADR 35): which copies are joined, what the merged shard keeps of
-// its parts, and what those must forget who knew a shard by its id.
+// Mutation tests for shard merges (PROTOCOL §7, ADR 35): which replicas are merged, which state the
+// new shard inherits, and which state must be discarded when a shard ID is reused.
 
 import {
   alwaysFalse,

@@ -1,5 +1,5 @@
-// Mutants of moves (PROTOCOL §7): the rules that keep a joining copy, end a move, and let no move
-// wait for ever.
+// Mutation tests for replica moves (PROTOCOL §7): the rules that retain a joining replica, complete
+// a move, and keep it from waiting forever.
 
 import {
   alwaysFalse,

@@ -1,4 +1,4 @@
-// Mutants of near caches and their streams (ADR 14).
+// Mutation tests for client-side (near) caches and their invalidation streams (ADR 14).
 
 import { alwaysFalse, alwaysTrue, dropped, replaced, valued, without } from "./change.js";
 import type { Mutant } from "./mutant.js";

@@ -1,4 +1,4 @@
-// Mutants of origins (PROTOCOL §14).
+// Mutation tests for keeping the cache consistent with its backing database (PROTOCOL §14).
 
 import { alwaysFalse, alwaysTrue, replaced, valued } from "./change.js";
 import type { Mutant } from "./mutant.js";

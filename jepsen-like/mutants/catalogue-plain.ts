@@ -1,5 +1,5 @@
-// Mutants of the short cut for plain gets and sets (PROTOCOL §4, §5), which keeps some rules
-// itself.
+// Mutation tests for the fast path of simple gets and sets (PROTOCOL §4, §5), which enforces some
+// protocol rules itself.
 
 import { alwaysFalse, alwaysTrue, dropped, valued } from "./change.js";
 import type { Mutant } from "./mutant.js";

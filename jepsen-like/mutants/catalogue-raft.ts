@@ -1,4 +1,4 @@
-// Mutants of Raft (PROTOCOL §3).
+// Mutation tests for Raft (PROTOCOL §3).
 
 import {
   alwaysFalse,

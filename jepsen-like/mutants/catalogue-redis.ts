@@ -1,4 +1,4 @@
-// Mutants of the Redis engine (PROTOCOL §16, §18).
+// Mutation tests for the Redis engine (PROTOCOL §16, §18).
 
 import { dropped, replaced, valued, whenTrueOnly } from "./change.js";
 import type { Mutant } from "./mutant.js";

@@ -1,4 +1,5 @@
-// Mutants of regions (PROTOCOL §13): the rules for members and data far from home.
+// Mutation tests for multi-region clusters (PROTOCOL §13): the rules for nodes and replicas outside
+// the home region.
 
 import { alwaysFalse, alwaysTrue, dropped, valued, whenTrueOnly, without } from "./change.js";
 import type { Mutant } from "./mutant.js";

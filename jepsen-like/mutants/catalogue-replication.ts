@@ -1,5 +1,5 @@
-// Mutants of replication (PROTOCOL §2, §5, §6.5): the in-sync set, acknowledgements, the rewind,
-// and the tables and time that copies carry.
+// Mutation tests for replication (PROTOCOL §2, §5, §6.5): the in-sync set, acknowledgements, the
+// rollback of diverged records, and the replicated metadata and clock.
 
 import {
   alwaysFalse,

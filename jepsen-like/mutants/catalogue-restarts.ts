@@ -1,4 +1,4 @@
-// Mutants of what outlives a process (PROTOCOL §12).
+// Mutation tests for shutdown checkpoints and restarts (PROTOCOL §12).
 
 import {
   alwaysFalse,

@@ -1,5 +1,5 @@
-// Mutants of the service side (PROTOCOL §1, §5): forwarding, parking, epochs on requests, and at
-// most once.
+// Mutation tests for request routing (PROTOCOL §1, §5): forwarding, waiting for a primary, epoch
+// checks, and at-most-once execution.
 
 import { alwaysFalse, alwaysTrue, dropped, replaced, whenFalseOnly, without } from "./change.js";
 import type { Mutant } from "./mutant.js";

@@ -1,6 +1,6 @@
-// Mutants of splits (PROTOCOL §7, ADR 15): what each half has, when there may be two, and which
-// copies may continue. Two adjacent lines make a copy fork before it acts under the new map, so the
-// mutant removes the fork instead of swapping them.
+// Mutation tests for shard splits (PROTOCOL §7, ADR 15): which state each half inherits, when the
+// split may commit, and which replicas may continue. Two adjacent lines make a replica split its
+// store before it uses the new shard map; the mutant removes that split instead of swapping them.
 
 import { alwaysFalse, dropped, replaced, valued, without } from "./change.js";
 import type { Mutant } from "./mutant.js";

@@ -1,4 +1,4 @@
-// Mutants of steps and scans (PROTOCOL §16, §9).
+// Mutation tests for atomic operations and key scans (PROTOCOL §16, §9).
 
 import { dropped, replaced } from "./change.js";
 import type { Mutant } from "./mutant.js";

@@ -1,4 +1,5 @@
-// Mutants of the stream between two processes (PROTOCOL §5): what the answer to a frame counts for.
+// Mutation tests for the replication stream between two nodes (PROTOCOL §5): which records a
+// cumulative acknowledgement covers.
 
 import { alwaysFalse, alwaysTrue, dropped, replaced, valued, without } from "./change.js";
 import type { Mutant } from "./mutant.js";

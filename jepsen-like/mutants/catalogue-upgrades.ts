@@ -1,5 +1,5 @@
-// Mutants of the cluster version (PROTOCOL §2): which nodes must speak the next one before it is
-// raised, and which must not get entries that they cannot read.
+// Mutation tests for rolling upgrades (PROTOCOL §2): which nodes must support the next cluster
+// version before it is enabled, and that no node receives entries that it cannot decode.
 
 import { alwaysFalse, alwaysTrue, replaced } from "./change.js";
 import type { Mutant } from "./mutant.js";

@@ -1,4 +1,4 @@
-// Mutants of writes that the origin gets later (PROTOCOL §14).
+// Mutation tests for write-behind (PROTOCOL §14).
 
 import {
   alwaysFalse,

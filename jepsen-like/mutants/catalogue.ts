@@ -1,4 +1,5 @@
-// All mutants, one file for each part of the protocol.
+// The list of all mutants (deliberately injected bugs), collected from one file per part of the
+// protocol.
 
 import { controlPlaneMutants } from "./catalogue-control-plane.js";
 import { coordinationMutants } from "./catalogue-coordination.js";

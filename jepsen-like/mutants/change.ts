@@ -1,5 +1,5 @@
-// How a mutant changes the code at its marker. Most changes are described by structure (remove the
-// statement or an operand), so that renaming does not break them.
+// The source edits with which mutation tests inject a bug at a marked place. Most are structural,
+// such as removing a statement or an operand, so that renaming does not break them.
 
 import ts from "typescript";
 

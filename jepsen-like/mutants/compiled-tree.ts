@@ -1,5 +1,5 @@
-// The program for directed scenarios, compiled once into a temporary directory, and copies of it
-// with one mutated file. Types are only erased, never checked.
+// Compiles the scenario runner once into a temporary directory, and makes copies of it with one
+// mutated file for mutation testing. Types are only erased, never checked.
 
 import {
   linkSync,

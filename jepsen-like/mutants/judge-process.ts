@@ -1,5 +1,5 @@
-// The program inside a compiled tree: reads trials from standard input, writes the verdict to
-// standard output.
+// The child process of a mutation test: reads the scenarios to run from standard input, and writes
+// the verdict to standard output.
 
 import { readFileSync, writeFileSync } from "node:fs";
 import { judge, type Trial } from "./judge.js";

@@ -1,4 +1,4 @@
-// Runs scenarios inside one tree, mutated or not, and reports the first failure.
+// Runs scenarios against one build, mutated or not, and reports the first failure.
 
 import { AssertionError } from "../../src/base/assert.js";
 import { directedOf } from "../scenarios/directed/all.js";

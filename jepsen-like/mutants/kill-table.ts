@@ -1,4 +1,4 @@
-// The gate's report, as a table and as a JSON object.
+// Formats the results of mutation testing as a table or as JSON.
 
 import Table from "cli-table3";
 import type { Killed, MutantsReport } from "./run-mutants.js";

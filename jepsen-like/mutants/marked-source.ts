@@ -1,4 +1,5 @@
-// The source code as mutants see it: the place of each marker, and a file with one change.
+// Finds the marker comments of mutation tests in the source code, and produces a file's text with
+// one mutation applied.
 
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,5 +1,6 @@
-// Markers: comments such as `// ⚑ lease-last` on a line of their own, above the code that keeps one
-// rule of the protocol. Mutants find the place by that name, even if the code around it is renamed.
+// Markers: comments such as `// ⚑ lease-last` on a line of their own, above the code that enforces
+// one rule of the protocol. Mutation tests find the place by that name, even if the code around it
+// is renamed.
 
 import ts from "typescript";
 

@@ -1,5 +1,5 @@
-// The gate: applies every mutant to a copy of the compiled program and runs its scenarios or its
-// unit test until one fails. The unchanged program must pass the same runs.
+// Runs the mutation tests: applies every mutant to a copy of the compiled program and runs its
+// scenarios or its unit test until one fails. The unchanged program must pass the same runs.
 
 import { spawn } from "node:child_process";
 import { availableParallelism } from "node:os";

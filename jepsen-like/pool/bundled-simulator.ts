@@ -1,4 +1,5 @@
-// The simulator as one module, which runs faster than its source files. Spies cannot reach into it.
+// The simulator as one module, which runs faster than its source files. Test spies cannot intercept
+// its functions.
 
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { optimizedProgram } from "./worker-program.js";

@@ -1,4 +1,4 @@
-// A child process of the pool: runs one job after the other, and ends with its parent.
+// A child process of seed-pool.ts: runs one simulation after the other, and ends with its parent.
 
 import { takeCheckCounts } from "../invariants/violation.js";
 import { runScenario } from "../scenarios/run-scenario.js";

@@ -1,4 +1,4 @@
-// The page about the mutation gate: what killed each mutant, and after how many seeds.
+// The HTML report of mutation testing: which check detected each mutant, and after how many seeds.
 
 import type { MutantsReport } from "../mutants/run-mutants.js";
 import { escapeHtml, pageText, tableHtml } from "./page.js";

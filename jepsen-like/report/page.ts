@@ -1,4 +1,4 @@
-// The frame of a report page: one self-contained HTML file with its style, data and script.
+// The template of a report page: one self-contained HTML file with its style, data and script.
 
 import { readFileSync } from "node:fs";
 

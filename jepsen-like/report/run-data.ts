@@ -1,5 +1,5 @@
-// The data for the page of a run: operations by shard and key, events of the world, the first
-// illegal point, and how long shards were not served.
+// Prepares the data for a run's HTML report: operations by shard and key, faults and other events,
+// the first consistency violation, and how long shards were unavailable.
 
 import { utf8 } from "../../src/base/bytes.js";
 import { slotOf } from "../../src/model/slot.js";

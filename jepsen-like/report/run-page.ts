@@ -1,4 +1,4 @@
-// The page about one run: its failures, its timeline, and how long shards were not served.
+// The HTML report of one run: its failures, its timeline, and how long shards were unavailable.
 
 import { escapeHtml, pageText, tableHtml } from "./page.js";
 import { availabilityOfRun, runData, type ShownRun } from "./run-data.js";

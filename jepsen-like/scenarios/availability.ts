@@ -1,5 +1,5 @@
-// How long shards did not answer in a run of the simulated world, as clients saw it: the longest
-// gap during each nemesis, and the duration of failovers and hand-overs, in virtual time.
+// Measures shard unavailability as clients saw it in a simulated run: the longest gap during each
+// fault, and the duration of failovers and handovers, in virtual time.
 
 import { utf8 } from "../../src/base/bytes.js";
 import { defaultSettings } from "../../src/model/settings.js";

@@ -1,5 +1,6 @@
-// Clients of a durable namespace, and the checks of I44 and I45. Each client appends numbers to its
-// own list in transactions that also overwrite one of its keys, and that read everything back.
+// Clients of a durable namespace, and the checks that recovery preserves their writes (invariants
+// I44, I45). Each client appends numbers to its own list in transactions that also overwrite one of
+// its keys, and that read everything back.
 
 import { fromUtf8, utf8 } from "../../src/base/bytes.js";
 import type { Random } from "../../src/base/random.js";

@@ -1,5 +1,5 @@
-// The faults of the swarm: each hits a node, link, disk or clock and can be undone. The victim is
-// chosen when the fault begins, by the present leader and primaries.
+// The faults that the random scenarios inject. Each affects a node, link, disk or clock and can be
+// undone. Its target is chosen when it starts, based on the current leader and primaries.
 
 import { crashInWrite, fillDisk, flipBit, hangDisk, slowDisk } from "./faults/disk-faults.js";
 import { anyNode, type Fault, shuffled, somePrimary } from "./faults/fault.js";

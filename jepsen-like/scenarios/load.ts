@@ -1,5 +1,5 @@
-// All clients of a run: those of the workload, and callers that faults use to place calls exactly
-// where they hurt. Started, stopped and counted together.
+// Starts, stops and counts all clients of a test run: those of the workload, and extra ones with
+// which faults send requests at critical moments.
 
 import type { Random } from "../../src/base/random.js";
 import { after } from "../../src/base/time.js";

@@ -1,6 +1,6 @@
-// Keeps small nodes full during a run: skewed writes to two namespaces of the pool, beside items
-// that must never be evicted. The checkers of the other workloads then prove that their
-// reservations hold.
+// A workload that keeps small nodes full: skewed writes to two namespaces that share memory, beside
+// items that must never be evicted. The other workloads' checkers then show that their reserved
+// memory is respected.
 
 import { utf8 } from "../../src/base/bytes.js";
 import type { Random } from "../../src/base/random.js";

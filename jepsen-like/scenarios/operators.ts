@@ -1,5 +1,5 @@
-// The operators of the swarm: they create, change, flush and drop their own namespaces, and hand
-// shards over. Every config has a unique number that identifies it.
+// The simulated administrators of the random scenarios: they create, change, flush and drop their
+// own namespaces, and hand shards over. Every config has a unique number that identifies it.
 
 import type { Random } from "../../src/base/random.js";
 import { type AdminAction, type AdminOperation, operatorNamespaces } from "../admin-history.js";

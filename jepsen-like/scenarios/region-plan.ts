@@ -1,5 +1,4 @@
-// Makes a cluster of two or three regions out of a seed's plan, and adds the faults of whole
-// regions.
+// Extends a seed's test plan to a cluster of two or three regions, and adds region-wide faults.
 
 import { Random } from "../../src/base/random.js";
 import { settingsForLease } from "../../src/model/settings.js";

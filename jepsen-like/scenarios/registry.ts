@@ -1,5 +1,4 @@
-// All scenarios that the simulated world can run: the random ones of both worlds, and the directed
-// ones, which are scripts.
+// The list of all scenarios that the simulator can run: random ones and scripted (directed) ones.
 
 import { directedScenarios } from "./directed/all.js";
 import { faultNames } from "./faults.js";

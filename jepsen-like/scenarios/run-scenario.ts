@@ -1,4 +1,4 @@
-// Runs one seed of a scenario in the simulated world, by the scenario's name.
+// Runs one seed of a scenario in the simulator, by the scenario's name.
 
 import { directedScenarios } from "./directed/all.js";
 import { runDirected } from "./directed/directed.js";

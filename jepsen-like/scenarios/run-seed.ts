@@ -1,4 +1,5 @@
-// One run of one seed: boot, workload under faults, heal, check liveness, judge the history.
+// Simulates one seed: starts the cluster, runs the workload under faults, ends the faults, then
+// checks recovery and the history.
 
 import { utf8 } from "../../src/base/bytes.js";
 import { Random } from "../../src/base/random.js";

@@ -1,5 +1,6 @@
-// The random scenarios, one table for both worlds: which namespaces of the workload are used, and
-// which faults may happen. The namespaces determine the checkers; the seed decides the rest.
+// The random scenarios, one table for simulated and real clusters: which namespaces of the workload
+// are used, and which faults may happen. The namespaces determine the checkers; the seed decides
+// the rest.
 
 export type Scenario = {
   readonly name: string;
@@ -39,7 +40,7 @@ export const scenarios: readonly Scenario[] = [
   },
   {
     name: "register-async",
-    summary: "registers that may lose what a loss record names, and nothing else",
+    summary: "asynchronous writes; only those reported in a loss record may be lost",
     namespaces: ["loose"],
   },
   {
@@ -59,7 +60,7 @@ export const scenarios: readonly Scenario[] = [
   },
   {
     name: "load-leases",
-    summary: "getOrLoad by many callers; one load at a time, and none stored that was overtaken",
+    summary: "getOrLoad by many callers; one load at a time, and no outdated load is stored",
     namespaces: ["strict"],
     loaders: 4,
   },
@@ -82,7 +83,7 @@ export const scenarios: readonly Scenario[] = [
     faults: /^kill|stop-and-re|pause-primary|isolate-primary|cut-from-backups|-shards?$|hand-over$/,
     isDurable: true,
   },
-  { name: "expiry", summary: "items die by their TTL and not before", namespaces: ["mortal"] },
+  { name: "expiry", summary: "items expire at their TTL and not before", namespaces: ["mortal"] },
   {
     name: "crash",
     summary: "all workloads under crashes only",
@@ -90,12 +91,12 @@ export const scenarios: readonly Scenario[] = [
   },
   {
     name: "restart",
-    summary: "all workloads while processes end and come back with what they held",
+    summary: "all workloads while nodes restart from shutdown checkpoints",
     faults: /restart|terminate|return|kill-all/,
   },
   {
     name: "returns",
-    summary: "machines that are stopped and return, also wiped, and processes of one name",
+    summary: "nodes that stop and return, also with empty disks, and duplicate node IDs",
     faults: /return|wipe|rolling|pause-for-seconds|copy-machine|replace|restart-empty|isolate$/,
   },
   {
@@ -105,7 +106,7 @@ export const scenarios: readonly Scenario[] = [
   },
   {
     name: "reshard-storm",
-    summary: "moves, drains and rebalances, given up half-way, over crashes and pauses",
+    summary: "moves, drains and rebalances, cancelled midway, under crashes and pauses",
     faults: /reshard|-shard|drain-node|kill|terminate|replace|restart|pause|stall|suspend/,
     live: large,
   },
@@ -116,7 +117,7 @@ export const scenarios: readonly Scenario[] = [
   },
   {
     name: "membership",
-    summary: "who votes in the control plane changes under cut links and crashes",
+    summary: "Raft membership changes under partitions and crashes",
     faults: /change-voters|cut|isolate|split|partition|bridge|clog|kill|terminate|replace|restart/,
     live: large,
   },
@@ -139,7 +140,7 @@ export const scenarios: readonly Scenario[] = [
   },
   {
     name: "one-way",
-    summary: "nodes that are heard but do not hear, or the other way round",
+    summary: "one-way partitions: nodes that can only send, or only receive",
     namespaces: ["strict"],
     faults: /one-way/,
     live: { nodes: 5, shards: 12 },

@@ -1,5 +1,6 @@
-// The mixed workload of the swarm: registers and counters that must be linearizable, asynchronous
-// keys that may lose writes, tagged keys that are invalidated. Few keys, so that clients collide.
+// The mixed workload of the random scenarios: registers and counters that must be linearizable,
+// asynchronous keys that may lose writes, tagged keys that are invalidated. Few keys, so that
+// clients collide.
 
 import type { Random } from "../../src/base/random.js";
 import type { Action, Operation } from "../history.js";

@@ -1,5 +1,5 @@
-// Encodes a whole frame at once, for tests and scenarios that make or change one. Nodes write
-// theirs message by message.
+// Encodes a whole replication frame at once, for tests and scenarios that make or change one. Nodes
+// write theirs message by message.
 
 import { FrameEncoder, type ReplicationFrame } from "../../src/replication/codec.js";
 

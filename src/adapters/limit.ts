@@ -78,7 +78,9 @@ export function rateLimit<Request extends LimitedRequest = LimitedRequest>(
       else refuse(answer);
     };
     // Without an error, `next` would let the request pass.
-    count(request).then(respond, (error) => next(error || new Error("rateLimit: key failed")));
+    count(request).then(respond, (error) =>
+      next(error || new Error("rateLimit: the key function failed")),
+    );
   };
 }
 

@@ -1,4 +1,4 @@
-// Bounded binary reading and writing, for the cores' messages and the disk. Little-endian. Integers
+// Bounded binary reading and writing, for peer messages and disk formats. Little-endian. Integers
 // that may exceed 32 bits are varints, checked to be safe (PROTOCOL R8).
 
 import { assert } from "./assert.js";

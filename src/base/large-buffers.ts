@@ -1,5 +1,6 @@
-// Reuses the buffers that carry large values. They usually outlive a young collection, so without
-// reuse a process holds hundreds of megabytes of them until its next full collection.
+// Reuses the buffers that carry large values. They usually outlive a young-generation garbage
+// collection, so without reuse a process holds hundreds of megabytes of them until its next full
+// collection.
 
 /** Smaller buffers are not worth it. */
 export const largeBufferBytes = 1024 * 1024;

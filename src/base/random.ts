@@ -1,4 +1,5 @@
-// Seeded pseudo-random numbers (sfc32). Cores and the simulator may use no other randomness.
+// Seeded pseudo-random numbers (sfc32). The protocol state machines and the simulator may use no
+// other randomness.
 
 /** A repeatable source of random numbers: equal seeds give equal streams. */
 export class Random {

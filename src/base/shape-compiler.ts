@@ -1,6 +1,7 @@
-// Generates a codec for each frequently used shape (shape.ts). One loop that serves all shapes
-// sees every object layout, so V8 looks each field up by name; generated code sees one layout. The
-// generated text contains only field names from our own descriptions, never data.
+// Generates a codec for each frequently used message schema (a shape; see shape.ts). One loop that
+// serves all shapes sees every object layout, so V8 looks each field up by name; generated code
+// sees one layout. The generated text contains only field names from our own descriptions, never
+// data.
 
 import type { FieldCodec, FieldRow, ShapeCompiler, SparseCodec, SparseRow } from "./shape.js";
 

@@ -1,5 +1,6 @@
-// Describes a message or record once. Its type, encoding, decoding and range checks follow from the
-// description. Fields are encoded in the order of the description.
+// A small schema language for binary messages and records: each is described once, as a "shape".
+// Its type, encoding, decoding and range checks follow from the description. Fields are encoded in
+// the order of the description.
 //
 //   const move = struct({ shard: counter<ShardId>(), from: text(), eager: since(2, flag, false) });
 //   type Move = ValueOf<typeof move>;
@@ -126,7 +127,7 @@ export function text<T extends string = string>(allowed?: {
   };
   if (allowed === undefined) return plain;
   const { is, what } = allowed;
-  const wrong = (value: T) => (is(value as string) ? undefined : `is no ${what}`);
+  const wrong = (value: T) => (is(value as string) ? undefined : `is not a valid ${what}`);
   return checked({ ...plain, wrong });
 }
 
@@ -154,7 +155,7 @@ export function word<const W extends string>(words: readonly W[]): Shape<W> {
       const code = reader.u8();
       const word = words[code];
       if (word === undefined)
-        throw new DecodeError(`code ${code} where ${words.join(", ")} can be`);
+        throw new DecodeError(`invalid enum code ${code}; expected that of ${words.join(", ")}`);
       return word;
     },
     wrong,

@@ -1,4 +1,5 @@
-// Hashes a shard's tables and live items, independently of order, to compare replicas (I21).
+// Hashes a shard's metadata and live items, independently of order, to compare replicas (invariant
+// I21).
 
 import { Writer } from "../base/binary.js";
 import { crc32c } from "../base/checksum.js";

@@ -1,6 +1,6 @@
 // Tracks a shard's dirty items: write-behind changes not yet flushed to the origin (PROTOCOL §14).
-// The items are stored normally. This index is part of the shard's tables, so it survives
-// replication, restarts and splits.
+// The items are stored normally. This index is part of the shard's replicated metadata, so it
+// survives replication, restarts and splits.
 
 import { byteText } from "../base/bytes.js";
 import { bytes, counter, double, flag, list, struct, type ValueOf } from "../base/shape.js";

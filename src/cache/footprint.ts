@@ -1,4 +1,4 @@
-// The bytes that an item counts against its namespace's budget. The footprint depends only on
+// The bytes that an item counts against its namespace's memory limit. The footprint depends only on
 // lengths, so all replicas agree on it regardless of memory layout (PROTOCOL §C2).
 
 import { utf8Length } from "../base/bytes.js";

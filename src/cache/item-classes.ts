@@ -1,4 +1,5 @@
-// Scans of one class of a shard's items, for checkpoints, the journal and outage reports.
+// Scans a shard for items of one kind, such as the unevictable or the durable ones, for shutdown
+// checkpoints, the write-ahead log and outage reports.
 
 import type { NamespaceId } from "../model/ids.js";
 import { ItemRun } from "../model/item-run.js";

@@ -1,4 +1,4 @@
-// The limits of a store's tables: those of model/limits, or smaller ones for tests.
+// The size limits of a shard's metadata tables. They default to model/limits.ts; tests lower them.
 
 import type { ClusterVersion } from "../model/cluster-version.js";
 import { limits } from "../model/limits.js";

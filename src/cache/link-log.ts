@@ -1,5 +1,6 @@
-// A shard's latest invalidations for linked clusters (PROTOCOL §20). They are part of its tables,
-// so they survive moves, splits and restarts, and other writes do not displace them.
+// A log of a shard's latest invalidations, for forwarding to the clusters of other regions
+// (PROTOCOL §20). It is replicated with the shard's metadata, so it survives moves, splits and
+// restarts, and other writes do not displace its entries.
 
 import { RingBuffer } from "../base/ring-buffer.js";
 import { bytes, counter, list, message, struct, type ValueOf } from "../base/shape.js";

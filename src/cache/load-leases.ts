@@ -1,5 +1,6 @@
-// The load leases of one shard (PROTOCOL §C4), indexed by key hash. They are replicated as records,
-// so they survive a planned handover.
+// The load leases of one shard (PROTOCOL §C4): each gives one caller the right to load a missing
+// key, which prevents cache stampedes. They are indexed by key hash, and replicated so that they
+// survive a planned handover.
 
 import { bits32, counter, double, list, pair, struct, type ValueOf } from "../base/shape.js";
 import type { Sequence, ShardTime } from "../model/ids.js";

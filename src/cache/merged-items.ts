@@ -1,6 +1,6 @@
 // Migrates items from two merged shards into the new shard, on access or in the background, hottest
-// first. Stamps of different shards are not comparable, so each item is validated against its
-// source shard's tables, and the new shard starts with no invalidations.
+// first. Sequence numbers of different shards are not comparable, so each item is checked against
+// its source shard's invalidations, and the new shard starts with no invalidations.
 
 import type { NamespaceId, Sequence, ShardTime } from "../model/ids.js";
 import type { StorePast } from "../model/shard-store.js";

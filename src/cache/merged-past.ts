@@ -1,5 +1,6 @@
-// The history that a merged shard retains of its source shards (PROTOCOL §7). Items and sessions
-// still carry each source's sequences and clock; the slot identifies the source.
+// The metadata that a merged shard retains about the shards that it was made from (PROTOCOL §7).
+// Older items and client sessions still refer to the sequence numbers and clock of their original
+// shard, which their hash slot identifies.
 
 import { counter, list, struct, type ValueOf } from "../base/shape.js";
 import type { Sequence, Slot } from "../model/ids.js";

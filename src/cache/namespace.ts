@@ -1,5 +1,5 @@
-// One namespace in one shard: its newest config, invalidations, eviction order, and its use of the
-// budget.
+// The state of one namespace in one shard: its settings, invalidations, eviction ranking and memory
+// usage.
 
 import { assert } from "../base/assert.js";
 import { hashIn } from "../base/hash.js";

@@ -1,5 +1,5 @@
-// The state that all stores of a node share: the items' memory, the owner of each item, recently
-// invalidated tags, and items of dropped stores that are not freed yet.
+// The state that all shard stores of a node share: the items' memory, the owner of each item,
+// recently invalidated tags, and items of dropped stores that are not freed yet.
 
 import { assert } from "../base/assert.js";
 import type { NamespaceId, Sequence } from "../model/ids.js";

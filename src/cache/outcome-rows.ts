@@ -1,5 +1,5 @@
-// One client's deduplication entries, stored as plain numbers because every write adds and removes
-// some.
+// One client's recent write results, by which its retries are deduplicated, stored as plain numbers
+// because every write adds and removes some.
 
 import { NumberQueue } from "../base/number-queue.js";
 import type { MutationOutcome } from "../model/data-record.js";

@@ -1,4 +1,5 @@
-// Applies the page edits in an atomic operation's record to compute the new pages (PROTOCOL §18).
+// Large Redis collections are stored in pages, and their changes are replicated as edits to those
+// pages. This file applies such edits to compute the new pages (PROTOCOL §18).
 
 import { copyBytes, pooledBytes, pooledCopy } from "../base/byte-pool.js";
 import type { PageChange, PageEdit } from "../model/data-record.js";

@@ -1,4 +1,5 @@
-// One shard's store, which implements the engine's interface with the other files here.
+// The key-value store of one shard. It implements the `ShardStore` interface by delegating to the
+// other files of this folder.
 
 import { assert } from "../base/assert.js";
 import { Reader } from "../base/binary.js";

@@ -1,5 +1,6 @@
-// Encodes a shard's tables: all state that belongs to no single key. Equal tables have equal
-// encodings, except for retained tag stamps, which may differ between replicas (ADR 20).
+// Encodes a shard's metadata ("tables"): all state that belongs to no single key. Equal metadata
+// has equal bytes, except that replicas may retain old tag invalidations for different times
+// (ADR 20).
 
 import { DecodeError, Writer } from "../base/binary.js";
 import {
@@ -122,7 +123,8 @@ function valuesOf({ expirations, keyStamps, dedupe, leases, dirty, past, links }
 export function loadTables(state: ShardState, bytes: Uint8Array): void {
   const { keyStamps, dedupe, leases, dirty, ...tables } = formatOf(state).decode(bytes);
   const loaded = new KeyStamps(state.limits.keyStampBuckets);
-  if (!loaded.load(keyStamps)) throw new DecodeError("a key stamp's bucket is out of range");
+  if (!loaded.load(keyStamps))
+    throw new DecodeError("invalid bucket in the key invalidation table");
   state.keyStamps = loaded;
   state.dedupe = dedupe;
   state.durable = tables.durable;

@@ -1,6 +1,6 @@
 // The change data capture state machine for one database (PROTOCOL §14). It emits batches of
-// invalidations once their commits are visible, and advances the confirmed WAL position as their
-// receipts arrive.
+// invalidations once their commits are visible, and advances the confirmed WAL position as the
+// cache acknowledges them.
 
 import { isShown, type LogPosition, type Snapshot } from "./log-position.js";
 import { ReplicaWait } from "./replica-wait.js";

@@ -58,7 +58,7 @@ export function gapOf(picture: SchemaSnapshot): string | undefined {
     const of = part.oid === oid ? part.name : `${part.name}, which has rows of ${name},`;
     if (part.kind === "v" || part.kind === "m")
       return `${of} is a view, which logical replication does not support`;
-    if (part.kind !== "r" || !part.isLogged) return `${of} is not logged`;
+    if (part.kind !== "r" || !part.isLogged) return `${of} is not WAL-logged`;
     if (part.loggedAs === null) return `${of} is not in the publication`;
     if (part.isFiltered) return `${of} is published with a row filter`;
   }

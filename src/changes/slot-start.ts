@@ -1,5 +1,6 @@
-// Decides where a worker starts reading the WAL (PROTOCOL §14). The replication slot's name
-// identifies the configuration that it was used with, so workers are stateless.
+// Decides where a change data capture worker starts reading PostgreSQL's WAL (PROTOCOL §14). The
+// replication slot's name identifies the configuration that it was used with, so workers are
+// stateless.
 
 import { utf8 } from "../base/bytes.js";
 import { hash32 } from "../base/hash.js";

@@ -1,5 +1,6 @@
-// Watches the mapped tables for schema changes, which logical replication does not report (PROTOCOL
-// §14). It invalidates the affected namespaces and records that in the slot's name.
+// Watches the mapped tables for schema changes, which logical replication does not report
+// (PROTOCOL §14). It invalidates the affected namespaces and records that in the replication slot's
+// name.
 
 /** By whom something is seen: not by all readers, by those of the primary, or also of replicas. */
 export const reaches = { hidden: 0, visible: 1, everywhere: 2 } as const;

@@ -77,7 +77,7 @@ function partsOf(template: string): readonly Part[] {
     }
   }
   if (!parts.some((part) => "column" in part)) {
-    throw new RangeError(`"${template}" names no column, as "{id}" does`);
+    throw new RangeError(`template "${template}" must contain a column, such as "{id}"`);
   }
   return parts;
 }

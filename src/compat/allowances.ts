@@ -1,5 +1,6 @@
-// Memory pressure before cluster version 4. Every replication frame carries the fraction of their
-// budgets that the sender has memory for, and a primary obeys the lowest among its replicas.
+// Handles memory pressure in clusters below version 4. Every replication message says which
+// fraction of the namespaces' memory limits its sender can hold, and a primary evicts down to the
+// lowest fraction among its replicas.
 
 import type { NodeId } from "../model/ids.js";
 import type { Member } from "../model/shard-map.js";

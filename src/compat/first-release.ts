@@ -1,5 +1,5 @@
-// The first release supports only cluster version 1 and does not advertise it to peers. Delete this
-// file when version 1 is no longer supported.
+// The cluster versions assumed for a peer that advertises none: it runs the first release, which
+// supports only version 1. Delete this file when version 1 is no longer supported.
 
 import type { SpokenVersions } from "../model/cluster-version.js";
 

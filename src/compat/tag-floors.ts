@@ -1,6 +1,6 @@
-// Tag floor records, for cluster version 1 only. Its replicas retain every tag's stamp until such a
-// record removes it and invalidates all older tagged items. While those replicas may exist, a
-// primary must log the records to bound their memory.
+// Bounds the table of invalidated tags at cluster version 1. Replicas of that release remember
+// every invalidated tag until a "tag floor" record tells them to forget old ones and to invalidate
+// all older tagged items. While such replicas may exist, a primary must log these records.
 
 import { fromUtf8 } from "../base/bytes.js";
 import type { ClusterVersion } from "../model/cluster-version.js";

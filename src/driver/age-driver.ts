@@ -1,6 +1,6 @@
-// Exchanges staleness proofs (PROTOCOL §9), with one request per node that is primary of a local
-// replica's shard. It runs five times a second while there are bounded reads or a home region, and
-// otherwise once a second.
+// Polls primaries for their replication positions, so that local replicas can bound how stale they
+// are (PROTOCOL §9). It sends one request per node: five times a second while there are
+// bounded-staleness reads or a home region, and otherwise once a second.
 
 import { after, type Instant, isSameBeat, longAgo } from "../base/time.js";
 import type { ControlState } from "../control/state/control-state.js";

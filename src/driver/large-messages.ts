@@ -1,6 +1,6 @@
-// Carries a call or a response that fits no peer message as a series of small calls (cluster
-// version 4). Only a few are in flight, so replication and other requests pass in between. If one
-// fails, the whole message is lost, like any other may be.
+// Splits a request or response that exceeds the peer message size limit into a series of small
+// calls (cluster version 4). Only a few are in flight, so replication and other requests pass in
+// between. If one fails, the whole message counts as lost.
 
 import { emptyBytes } from "../base/bytes.js";
 import { bytes, counter, message, struct, within, word } from "../base/shape.js";

@@ -1,5 +1,6 @@
-// Connects the coordinator to the node while it leads: ReadIndex rounds, proposals and messages.
-// Also adds newly registered nodes to the Raft group as learners.
+// Runs the control loop (coordinator) while this node is the Raft leader, and performs its
+// ReadIndex rounds, proposals and messages. Also adds newly registered nodes to the Raft group as
+// learners.
 
 import type { Instant } from "../base/time.js";
 import { encodeLoggedCommand } from "../control/codec.js";
@@ -157,10 +158,13 @@ export class LeaderDriver {
     }
     if (ready.successor !== undefined) this.#yieldTo(ready.successor, now);
     for (const divergence of ready.divergences) {
-      this.#options.logger.error("a node's control state differs from the leader's (I4)", {
-        node: divergence.node,
-        appliedIndex: divergence.appliedIndex,
-      });
+      this.#options.logger.error(
+        "a node's Raft state machine has diverged from the leader's (I4)",
+        {
+          node: divergence.node,
+          appliedIndex: divergence.appliedIndex,
+        },
+      );
     }
     return true;
   }

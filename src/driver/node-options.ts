@@ -1,4 +1,5 @@
-// The options of a node: its identity, its cluster, and its ports.
+// The options of a node: its identity, its cluster, and its I/O interfaces (clock, disk and
+// network).
 
 import type { NodeId, StoreId } from "../model/ids.js";
 import type { Settings } from "../model/settings.js";

@@ -1,5 +1,5 @@
 // One node: connects the Raft core, control state, leases, coordinator and shard replicas to the
-// ports. It runs unchanged in the simulator.
+// clock, disk and network interfaces. It runs unchanged in the simulator.
 
 import { DecodeError } from "../base/binary.js";
 import { Random } from "../base/random.js";
@@ -612,7 +612,7 @@ export class NodeDriver {
     this.#ticker.tendSoon();
     this.#leaderDriver.changeRole(role.role === "leader", role.term, now);
     if (leaderChanged) this.#process?.leases.hurry();
-    this.options.ports.logger.info("raft role", {
+    this.options.ports.logger.info("Raft state changed", {
       role: role.role,
       term: role.term,
       leader: role.leader ?? "none",
@@ -656,7 +656,7 @@ export class NodeDriver {
       wake: () => this.#wake(),
     });
     if (this.#leaving) this.#process.leases.leave();
-    this.options.ports.logger.info("registered", { incarnation });
+    this.options.ports.logger.info("registered with the cluster", { incarnation });
     // This process is new, so it needs the whole state, not only the last change.
     const nothing: ControlState = { ...before, shards: [], namespaces: new Map() };
     this.#restart.read(this.#process.shards, state);

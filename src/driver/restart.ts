@@ -1,5 +1,5 @@
-// Warm restarts (PROTOCOL §12). At shutdown a node seals its replicas and writes a checkpoint; the
-// next process registers with the checkpoint's summary and then loads it.
+// Warm restarts (PROTOCOL §12). At shutdown a node freezes its replicas and writes them to a
+// checkpoint file; the next process registers with the checkpoint's summary and then loads it.
 
 import { counter, double, message, struct, text } from "../base/shape.js";
 import { after, type Duration, type Instant } from "../base/time.js";

@@ -1,5 +1,6 @@
-// Coordination of imports through the namespace `imports`, which holds each importer's claim and
-// progress, the source server's address, and operators' requests to switch or go back.
+// Coordinates live migrations from Redis through the namespace `imports`, which holds each
+// importer's claim and progress, the source server's address, and operators' requests to switch or
+// go back.
 
 import { CacheError } from "../model/cache-error.js";
 import type { ImportPhase } from "../model/namespace-config.js";
@@ -110,7 +111,7 @@ export class Board {
     }
     throw new CacheError(
       "CONFLICT",
-      "cannot claim the import: the cluster is responding too slowly",
+      "cannot register as the active importer: the cluster is responding too slowly",
     );
   }
 

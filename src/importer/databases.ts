@@ -72,7 +72,7 @@ export async function namespacesOf(
   if (named !== undefined) {
     await cache.admin.namespace(named);
     if (databases.length <= 1) return new Map(databases.map((database) => [database, named]));
-    const text = `namespace ${named} takes one database; choose one of ${databases.join(", ")}`;
+    const text = `namespace ${named} can hold only one of the databases ${databases.join(", ")}`;
     throw new CacheError("INVALID_ARGUMENT", text);
   }
   const names = new Map<number, string>();

@@ -1,5 +1,5 @@
 // Decides which databases belong to a live migration, and prepares their namespaces. Unless the
-// operator chose databases, an empty one joins when either side first uses it. Creating all
+// operator chose databases, an empty database is added when either side first uses it. Creating all
 // namespaces in advance would divide the cluster's memory among them.
 
 import { CacheError } from "../model/cache-error.js";
@@ -175,7 +175,9 @@ export class Enrollment {
   async #enroll(database: number, view: NamespaceView | undefined, phase: Phase): Promise<void> {
     const { namespace } = this.#choice;
     if (namespace !== undefined) {
-      throw invalid(`namespace ${namespace} takes one database; choose it with --databases`);
+      throw invalid(
+        `namespace ${namespace} can hold only one Redis database; choose it with --databases`,
+      );
     }
     const one = await this.#open(database, view?.name ?? `db${database}`);
     try {
@@ -215,7 +217,7 @@ export class Enrollment {
     if (isUnderWay(namespace) || (config.import === "finished" && !isAsked)) return undefined;
     if (config.origin !== "none" || config.writePolicy !== "cache" || !config.nearAllowed) {
       const needed = "origin=none write_policy=cache near_allowed=true";
-      throw invalid(`namespace ${name} needs ${needed} to follow a source server`);
+      throw invalid(`namespace ${name} needs ${needed} for a live migration`);
     }
     if (phase === "switched" || (await isEmpty(cache, name))) return namespace;
     // Its keys may be the first copies of an importer that has begun meanwhile.

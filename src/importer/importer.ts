@@ -223,7 +223,7 @@ export class Importer implements AsyncDisposable {
     seat.term = { number, work };
     seat.trouble = undefined;
     this.#links.tell();
-    logger?.info("importing", { namespace: seat.namespace, source: seat.source });
+    logger?.info("import started", { namespace: seat.namespace, source: seat.source });
     // Requests go on while the board cannot be reached: nodes prefer the highest term anyway.
     const claiming = this.#every(claimMs, signal, seat, async () => {
       if ((await this.#board.claim(this.#statusOf(seat))) === undefined) over.abort();

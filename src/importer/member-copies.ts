@@ -1,5 +1,6 @@
-// Copies single members of large hashes, sets and sorted sets. Change tracking names only keys, but
-// a relayed command also names its members, so its cost need not depend on the size of the key.
+// Copies only the changed members of large hashes, sets and sorted sets during a live migration.
+// Change tracking names only keys, but a relayed command also names its members, so its cost need
+// not depend on the size of the key.
 //
 // Until those members are copied, notifications for the key are assumed to come from that command.
 // This can hide a direct write, so the whole key is also copied periodically and before a cutover.

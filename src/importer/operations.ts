@@ -84,7 +84,7 @@ export async function finishImport(
       "import and empty the namespace";
     throw new CacheError(
       "CONFLICT",
-      `namespace ${namespace} is still following the source server; ${cure}`,
+      `namespace ${namespace} has not been cut over from the source server; ${cure}`,
     );
   }
   if (!isGivenUp) {

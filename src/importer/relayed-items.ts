@@ -1,6 +1,6 @@
 // Translates SDK requests to Redis commands for the source server of an import. The importer acts
-// in place of the shards: it grants load leases, rejects fills that a write has superseded, and
-// deduplicates retries.
+// in place of the shards: it grants load leases, rejects loaded values that a write has superseded,
+// and deduplicates retries.
 
 import { createHash, randomInt } from "node:crypto";
 import { LRUCache } from "lru-cache";

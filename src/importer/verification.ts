@@ -1,5 +1,6 @@
-// The verification before a cutover or a rollback (PROTOCOL §19). Change tracking alone proves
-// nothing: Redis omits some changes, such as XACK and SWAPDB, and a target can lose keys.
+// Verifies that both sides of a live migration have the same keys before a cutover or a rollback
+// (PROTOCOL §19). Change tracking alone proves nothing: Redis omits some changes, such as XACK and
+// SWAPDB, and a target can lose keys.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { ServerError } from "../resp/reply-parser.js";
@@ -76,7 +77,7 @@ export class Verification {
       if (copier.passes > lastPass) {
         const cause =
           copier.trouble ?? "flushes, tag invalidations or failovers keep restarting it";
-        throw new Error(`the copy of all keys does not complete: ${cause}`);
+        throw new Error(`cannot finish copying all keys: ${cause}`);
       }
       await Promise.all([from.everywhere("PING"), to.everywhere("PING"), delay(50)]);
     }

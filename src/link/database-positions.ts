@@ -1,5 +1,6 @@
-// Reads how far a region's database replicas have replayed, so that a link can delay invalidations
-// until then. A position is a PostgreSQL LSN, or a time if only a fixed delay is configured.
+// Reads how far a region's database replicas have replayed, so that invalidations from another
+// region can be delayed until then. A position is a PostgreSQL LSN, or a time if only a fixed delay
+// is configured.
 
 import { type LogPosition, logPosition, positionText } from "../changes/log-position.js";
 import { Database, databaseTrouble } from "../origin/database.js";

@@ -1,5 +1,5 @@
 // `holdfast link`: forwards a cluster's invalidations to the clusters of other regions. Each target
-// has its own subscriptions and lane, so an unreachable region delays no other.
+// has its own subscriptions and delivery queue, so an unreachable region delays no other.
 
 import * as z from "zod";
 import { CacheError } from "../model/cache-error.js";
@@ -226,7 +226,7 @@ async function register(
       links: others.join(","),
       fix: `cachectl cluster set links=${names.join(",")}`,
     };
-    onWarning("the cluster waits for links that this worker does not serve", fields);
+    onWarning("the cluster setting links names targets that this worker does not serve", fields);
   }
   if (names.every((name) => links.includes(name))) return;
   const all = [...others, ...names].join(",");
@@ -234,7 +234,9 @@ async function register(
     await admin.setCluster({ links: all });
   } catch (cause) {
     if (!(cause instanceof CacheError) || cause.code !== "PERMISSION_DENIED") throw cause;
-    const text = `the cluster does not list these links; run: cachectl cluster set links=${all}`;
+    const text =
+      "this worker's targets are missing from the cluster's links; run: cachectl cluster set " +
+      `links=${all}`;
     throw new CacheError(cause.code, text, { cause });
   }
 }

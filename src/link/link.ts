@@ -1,5 +1,6 @@
-// One link: follows the source's link logs, drives a lane, and tracks the positions up to which the
-// target has confirmed (PROTOCOL §20). All I/O goes through ports, so the simulator runs it too.
+// Forwards invalidations from one cluster to another (PROTOCOL §20): reads each source shard's
+// invalidation log, delivers the entries, and tracks the positions that the target has confirmed.
+// All I/O is injected, so the simulator runs it too.
 
 import { byteText } from "../base/bytes.js";
 import { type Instant, instant, never } from "../base/time.js";

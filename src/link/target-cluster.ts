@@ -1,5 +1,6 @@
-// A link's connection to its target cluster. It connects on first use, because a worker must start
-// and collect invalidations while a target is unreachable.
+// The connection to the remote cluster to which `holdfast link` forwards invalidations. It connects
+// on first use, because a worker must start and collect invalidations while a target is
+// unreachable.
 
 import type { Names } from "../changes/link/name-set.js";
 import { CacheError } from "../model/cache-error.js";
@@ -60,7 +61,10 @@ export class TargetCluster {
     }
     if (map.rules.get(namespace)?.droppable !== false) return;
     const text = `the target's namespace ${namespace} has eviction=none or write_behind`;
-    throw new CacheError("CONFLICT", `${text}, so a link may not invalidate it`);
+    throw new CacheError(
+      "CONFLICT",
+      `${text}, so invalidations from another cluster could destroy data`,
+    );
   }
 
   #send({ namespace, kind, names, soft }: Names): Promise<unknown> {

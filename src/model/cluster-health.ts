@@ -87,18 +87,23 @@ function recoveryProblem({ name, awaited, locksOnly }: Recovering): Problem {
   }
   if (awaited.length === 0) return grave(`namespace ${name} is being restored from a journal`);
   const cure = `\`${command}\` ends the wait, and may lose writes`;
-  return grave(`namespace ${name} is closed and waits for ${awaited.join(", ")}: ${cure}`);
+  return grave(
+    `namespace ${name} is unavailable until it recovers its data from ${awaited.join(", ")}: ` +
+      `${cure}`,
+  );
 }
 
 function regionProblems({ shards, leftOut = [] }: HealthFacts): Problem[] {
   if (leftOut.length > 0) {
     const lost = leftOut.join(", ");
-    return [grave(`writes survive the loss of a node only, until ${lost} has caught up`)];
+    return [
+      grave(`writes survive a node failure but not a region failure until ${lost} has caught up`),
+    ];
   }
   const { refusing = 0, total } = shards;
   if (refusing === 0) return [];
   const why = "their in-sync replicas are all in one region";
-  return [grave(`${refusing} of ${total} refuse deletes and in-sync writes: ${why}`)];
+  return [grave(`${refusing} of ${total} shards reject deletes and in-sync writes: ${why}`)];
 }
 
 function copyProblems({ shards, members, copies }: HealthFacts): Problem[] {
@@ -114,7 +119,7 @@ function copyProblems({ shards, members, copies }: HealthFacts): Problem[] {
     problems.push(grave(`${lacking} of ${total} ${verb} a copy${named(": ", which)}`));
   }
   if (copies !== undefined && copies > members.length && members.length > 0) {
-    const wish = `copies=${copies} needs as many nodes`;
+    const wish = `copies=${copies} needs ${copies} nodes`;
     problems.push(remark(`${wish}; there are ${members.length}, with one replica each`));
   }
   return problems;

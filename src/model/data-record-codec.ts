@@ -1,5 +1,5 @@
-// Hot path: bench:sdk. The encoding of records for replication and the log. Most records are sets,
-// so these are encoded by hand; a test compares them with their description in data-record.ts.
+// The binary encoding of replication records. Most records are sets, so these are encoded by hand;
+// a test compares them with their schema in data-record.ts. Hot path: bench:sdk.
 
 import { DecodeError, type Reader, type Writer } from "../base/binary.js";
 import {

@@ -1,4 +1,5 @@
-// The write-behind messages between shard primaries and origin workers (PROTOCOL §14).
+// The write-behind messages between shard primaries and the workers that write to the database
+// (PROTOCOL §14).
 
 import type { SlotRange } from "./shard-map.js";
 

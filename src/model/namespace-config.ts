@@ -212,7 +212,7 @@ const laterSettings = {
     noneAllowed: true,
     default: 60_000,
     since: 2,
-    help: "longest full outage after which restored items are fresh; `none`: any; or `auto`",
+    help: "restored items become stale after a longer cluster outage; `none`: never; or `auto`",
   }),
   origin: choice<OriginReads>("origin", ["none", "read_through"], {
     default: "none",
@@ -235,7 +235,7 @@ const laterSettings = {
     noneAllowed: true,
     default: 0,
     since: 2,
-    help: "origin limit: maximum concurrent `getOrLoad` loads across all clients",
+    help: "origin limit: maximum concurrent database loads by `getOrLoad`, across all clients",
   }),
   originRate: quantity("count", "origin_rate", {
     min: 1,
@@ -243,14 +243,14 @@ const laterSettings = {
     noneAllowed: true,
     default: 0,
     since: 2,
-    help: "origin limit: maximum loads started per second across all clients",
+    help: "origin limit: maximum database loads started per second, across all clients",
   }),
   originTimeoutMs: quantity("ms", "origin_timeout", {
     min: 1,
     max: limits.loadLeaseMsMax,
     default: limits.loadLeaseMs,
     since: 2,
-    help: "timeout of one load; requires an origin limit",
+    help: "timeout of one database load; needs `origin_concurrency` or `origin_rate`",
   }),
   originRestMs: quantity("ms", "origin_rest", {
     min: 1,
@@ -328,13 +328,13 @@ const laterSettings = {
   link: choice<LinkMode>("link", ["none", "deletes", "writes"], {
     default: "none",
     since: 4,
-    help: "what invalidates linked clusters: deletes and invalidations, or also `writes`",
+    help: "invalidate other regions' clusters on deletes and invalidations, or also on `writes`",
   }),
   trustedOutageAuto: toggle("trusted_outage_auto", {
     default: false,
     newDefault: true,
     since: 4,
-    help: "set by `trusted_outage=auto`: `eviction=none` keeps plain, untagged writes fresh",
+    help: "set by `trusted_outage=auto`: unevictable, untagged writes stay fresh after any outage",
   }),
   durable: toggle("durable", {
     default: false,
@@ -344,7 +344,7 @@ const laterSettings = {
   onLoss: choice<"restore" | "empty">("on_loss", ["restore", "empty"], {
     default: "restore",
     since: 4,
-    help: "if a recovery may lack writes: `restore` older data, even deleted, or start `empty`",
+    help: "if recovery from disk may lack writes: `restore` the older data, or start `empty`",
   }),
 };
 

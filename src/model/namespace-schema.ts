@@ -204,7 +204,7 @@ function findProblems(config: NamespaceConfig): string[] {
       );
     }
     if (config.ttlNegativeMs === 0) {
-      problems.push(`${text} a ttl_negative, so that writes can rely on an item's absence`);
+      problems.push(`${text} a ttl_negative, to cache that the origin has no row for a key`);
     }
   }
   if (config.oneSlot && (config.origin !== "none" || config.writePolicy !== "cache")) {
@@ -313,7 +313,7 @@ function unknownField(name: string): string {
     }
   }
   const hint = nearest === "" ? "" : ` (did you mean ${nearest}?)`;
-  return `unknown field ${shown(name)}${hint}; known are ${namespaceFieldNames.join(", ")}`;
+  return `unknown field ${shown(name)}${hint}; valid fields are ${namespaceFieldNames.join(", ")}`;
 }
 
 /** The number of insertions, deletions and replacements between two texts. */

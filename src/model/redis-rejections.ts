@@ -4,7 +4,7 @@
 export const rejectionRemedies = {
   cross_slot: "give the keys a common {tag}, or set one_slot=true on the namespace",
   limit: "split the request, or raise the namespace setting that the node's log names",
-  timeout: "a long operation ran out of time; make it smaller, or run fewer at once",
+  timeout: "a long script or command timed out; make it smaller, or run fewer at once",
   unsupported: "see the node's log for the command, and docs/reference/redis-compatibility.md",
 } as const;
 

@@ -1,6 +1,6 @@
-// Sequences of a shard's records: `ordinal · 2^32 + counter`, so that they can be compared across
-// failovers. The ordinal counts the shard's epochs. A new epoch starts above everything before it
-// (PROTOCOL §1).
+// The sequence numbers of a shard's replication records: `ordinal · 2^32 + counter`, so that they
+// can be compared across failovers. The ordinal counts the shard's epochs. A new epoch starts above
+// everything before it (PROTOCOL §1).
 
 import { assert } from "../base/assert.js";
 import { type Shape, within } from "../base/shape.js";

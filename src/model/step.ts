@@ -1,5 +1,6 @@
 // The interface of a program that runs as an atomic operation (a step): it reads and writes the
-// items of one slot on the shard's primary (PROTOCOL §16). The node's composition root supplies it.
+// items of one slot on the shard's primary (PROTOCOL §16). The Redis engine implements it, and is
+// injected at startup.
 
 import type { PageEdit } from "./data-record.js";
 import type { Sequence, ShardTime } from "./ids.js";

@@ -1,5 +1,5 @@
-// The options of a worker, checked and completed with defaults in one place. A configuration file
-// has the same fields.
+// The options of an origin worker (`holdfast origin`), checked and completed with defaults in one
+// place. A configuration file has the same fields.
 
 import * as z from "zod";
 import { unknownFieldName } from "../base/redaction.js";

@@ -42,7 +42,10 @@ export class OriginTasks {
   /** Compares items with the origin. @throws when one of the two cannot be read */
   async inspect(namespace: string, sample: number, signal: AbortSignal): Promise<OriginInspection> {
     const source = this.#sources.get(namespace);
-    if (source === undefined) throw new RangeError(`namespace ${namespace} has no key mapping`);
+    if (source === undefined)
+      throw new RangeError(
+        `namespace ${namespace} has no key template in the worker's configuration`,
+      );
     const result = await inspect({ cache: this.#cache, source, signal }, namespace, sample);
     this.counts.inspected += result.compared;
     this.counts.wrong += result.wrong;

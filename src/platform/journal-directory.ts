@@ -1,5 +1,6 @@
-// The journal's files in the folder `journal` of a data directory, which is created on first use.
-// Appends are synchronous, since they only reach the page cache; syncs and reads are not.
+// Manages the write-ahead log's files in the folder `journal` of a data directory, which is created
+// on first use. Appends are synchronous, since they only reach the page cache; syncs and reads are
+// not.
 
 import {
   close,

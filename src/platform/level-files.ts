@@ -186,20 +186,21 @@ function checkBlock(bytes: Uint8Array, handle: Reader): Uint8Array {
   const offset = handle.varint();
   const size = handle.varint();
   const end = offset + size + 1;
-  if (end + 4 > bytes.length) throw new DecodeError(`block at ${offset} beyond the end`);
+  if (end + 4 > bytes.length)
+    throw new DecodeError(`the block at byte ${offset} extends past the end of the file`);
   if (masked(crc32c(bytes.subarray(offset, end))) !== u32(bytes, end)) {
     throw new DecodeError(`bad block at byte ${offset}`);
   }
-  if (bytes[end - 1] !== 0) throw new DecodeError(`compressed block at byte ${offset}`);
+  if (bytes[end - 1] !== 0) throw new DecodeError(`unexpected compressed block at byte ${offset}`);
   return bytes.subarray(offset, offset + size);
 }
 
 /** The values of an index block: one encoded handle each. */
 function handlesOf(block: Uint8Array): Uint8Array[] {
-  if (block.length < 4) throw new DecodeError("index without restarts");
+  if (block.length < 4) throw new DecodeError("an index block has no restart points");
   const restarts = u32(block, block.length - 4);
   const end = block.length - 4 * (restarts + 1);
-  if (end < 0) throw new DecodeError("index with too many restarts");
+  if (end < 0) throw new DecodeError("an index block has too many restart points");
   const reader = new Reader(block.subarray(0, end));
   const handles: Uint8Array[] = [];
   while (reader.remaining > 0) {

@@ -1,5 +1,5 @@
-// Implements the port `LogStore` with LevelDB. Each write is one synced batch. The data directory
-// also holds the storeId, created once, by which peers recognize a replaced disk.
+// Stores the Raft log in LevelDB (the `LogStore` interface). Each write is one synced batch. The
+// data directory also holds the storeId, created once, by which peers recognize a replaced disk.
 
 import { readFileSync, renameSync } from "node:fs";
 import { open } from "node:fs/promises";
@@ -165,8 +165,8 @@ class LevelLogStore implements LogStore {
   write(batch: StoreBatch, done: (error: StoreError | undefined) => void): void {
     if (this.#closed || this.#waiting.length >= waitingBatchesMax) {
       const message = this.#closed
-        ? "the store is closed"
-        : "too many batches are waiting for the disk";
+        ? "the Raft log store is closed"
+        : "too many Raft log writes are waiting for the disk";
       queueMicrotask(() => done({ message }));
       return;
     }
@@ -341,7 +341,7 @@ async function readStoreId(database: Database, directory: string): Promise<Store
 /** A crash can happen between the creation of the database and its first batch. */
 async function finishFormat(database: Database, directory: string): Promise<Uint8Array> {
   const present = await database.keys({ limit: 1 }).all();
-  if (present.length > 0) throw corrupt(directory, "it has no identity");
+  if (present.length > 0) throw corrupt(directory, "it has data but no store ID");
   const value = utf8(randomIdentity.unique());
   await database.batch([{ type: "put", key: keys.storeId, value }], { sync: true });
   return value;

@@ -25,10 +25,12 @@ export const metricHelp: Readonly<Record<string, string>> = {
   holdfast_items_held_bytes: "Memory allocated for items, including free space.",
   holdfast_lease_confirmations_total: "Lease renewals confirmed by the Raft leader.",
   holdfast_lease_held: "1 while this node may serve as primary.",
-  holdfast_link_delivered_total: "Keys, tags and namespaces that the link's target has confirmed.",
-  holdfast_link_gaps_total: "Gaps in a shard's invalidations; each flushes the link's namespaces.",
+  holdfast_link_delivered_total:
+    "Invalidated keys, tags and namespaces confirmed by the remote cluster.",
+  holdfast_link_gaps_total:
+    "Times that invalidations were missed, forcing a flush in the remote cluster.",
   holdfast_link_lag_seconds:
-    "Age of the oldest unconfirmed invalidation, plus the time without a link worker.",
+    "Lag of invalidations to the remote cluster, including time without a link worker.",
   holdfast_log_lines_lost_total: "Log lines that could not be written.",
   holdfast_logins_refused_total: "Authentication failures, by reason.",
   holdfast_losses_unknown: "Failovers whose data loss is unknown until the old primary returns.",
@@ -36,14 +38,14 @@ export const metricHelp: Readonly<Record<string, string>> = {
   holdfast_malformed_messages_total: "Peer messages that could not be decoded.",
   holdfast_map_version: "Version of the shard map that this node has applied.",
   holdfast_memory_allowance:
-    "Fraction of its reservations and replicas that the node has memory for; 1 when healthy.",
+    "Fraction of the memory needed by its replicas that the node has; 1 when healthy.",
   holdfast_unevictable_ratio:
     "Unevictable data of the fullest namespace on the node, as a fraction of its limit.",
   holdfast_memory_bytes: "Bytes that this node may use for items (--memory).",
   holdfast_namespace_budget_bytes: "The share of max_bytes available to this node's replicas.",
   holdfast_origin_changes_total: "Changed rows in mapped tables that this worker has read.",
   holdfast_origin_failures_total: "Database and cache errors in this origin worker.",
-  holdfast_import_complete: "1 once a full sync has completed and no changes were missed since.",
+  holdfast_import_complete: "1 once a Redis import has copied all keys and missed no change since.",
   holdfast_import_different_keys: "Verified keys that differed between source and cluster.",
   holdfast_import_pending_keys: "Changed keys that the importer has yet to copy.",
   holdfast_import_skipped_keys: "Keys of an import that cannot be copied.",
@@ -51,9 +53,10 @@ export const metricHelp: Readonly<Record<string, string>> = {
   holdfast_origin_inspected_total: "Cached items that this worker compared with their rows.",
   holdfast_origin_invalidated_total: "Keys, tags and namespaces that this worker invalidated.",
   holdfast_origin_lag_bytes: "CDC lag: WAL bytes received but not yet fully processed.",
-  holdfast_origin_loads_total: "Items that this worker loaded for nodes.",
-  holdfast_origin_writes_total: "Items that this worker wrote for nodes.",
-  holdfast_origin_wrong_total: "Verified items that stayed stale; above 0 indicates a bug.",
+  holdfast_origin_loads_total: "Items that this worker loaded from the origin (read-through).",
+  holdfast_origin_writes_total: "Items that this worker wrote to the origin.",
+  holdfast_origin_wrong_total:
+    "Checked items that kept differing from the database; above 0 indicates a bug.",
   holdfast_peer_dropped_messages_total: "Messages to other nodes that were dropped, by reason.",
   holdfast_peer_sent_bytes_total: "Bytes sent to other nodes.",
   holdfast_peer_sent_frames_total: "Frames sent to other nodes.",
@@ -89,7 +92,7 @@ export const metricHelp: Readonly<Record<string, string>> = {
   holdfast_unflushed_refused_items:
     "Write-behind items rejected by the origin; see cachectl origin failed.",
   holdfast_namespaces_closed: "Durable namespaces that wait for recovery in some shard.",
-  holdfast_journal_errors_total: "Failed writes and syncs of the journal.",
+  holdfast_journal_errors_total: "Failed writes and syncs of the journal (write-ahead log).",
   holdfast_voters_missing: "Raft voters that are unreachable or cannot vote.",
 };
 

@@ -1,4 +1,4 @@
-// Implements the port `Timers` with the timers of Node.js.
+// Implements the `Timers` interface with the timers of Node.js.
 
 import type { Timers } from "../ports/timers.js";
 

@@ -1,4 +1,4 @@
-// Implements the port `Logger` with pino, as JSON lines.
+// Implements the `Logger` interface with pino, as JSON lines.
 
 import { openSync } from "node:fs";
 import { dirname } from "node:path";

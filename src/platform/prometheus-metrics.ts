@@ -1,5 +1,5 @@
-// The `Metrics` port for Prometheus. `exposition` writes all of Holdfast's metrics; prom-client
-// adds those of the Node.js process.
+// Implements the `Metrics` interface for Prometheus. `exposition` writes all of Holdfast's metrics;
+// prom-client adds those of the Node.js process.
 
 import { collectDefaultMetrics, Registry } from "prom-client";
 import type { MetricLabels, Metrics } from "../ports/metrics.js";

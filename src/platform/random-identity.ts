@@ -1,4 +1,4 @@
-// Implements the port `Identity` with the operating system's random numbers.
+// Generates unique IDs (the `Identity` interface) from the operating system's random numbers.
 
 import { randomBytes } from "node:crypto";
 import type { Identity } from "../ports/identity.js";

@@ -1,6 +1,6 @@
-// Implements the port `StepRunner` with worker threads, which start on first use and exit when
-// idle. A thread blocks while the main thread serves its reads, so commands and scripts need no
-// resumable form.
+// Runs long Redis scripts and commands (the `StepRunner` interface) in worker threads, which start
+// on first use and exit when idle. A thread blocks while the main thread serves its reads, so
+// commands and scripts need no resumable form.
 
 import {
   MessageChannel,

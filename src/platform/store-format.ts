@@ -1,6 +1,6 @@
-// Records which cluster version is needed to read a data directory. In version 1, the durable mark
-// is a plain file. In later versions, it is a folder of the same name, which the first release
-// cannot open. So that release stops at once instead of misreading the data.
+// Records which cluster version is needed to read a data directory. In version 1, the sync counter
+// (durable-mark.ts) is a plain file. In later versions, it is a folder of the same name, which the
+// first release cannot open. So that release stops at once instead of misreading the data.
 
 import { mkdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -25,7 +25,10 @@ export function readFormat(directory: string): ClusterVersion {
   const path = join(folder, "format");
   const version = Number(/^cluster version (\d+)$/m.exec(textOf(path))?.[1]);
   if (!Number.isSafeInteger(version)) {
-    throw new DataDirectoryError("unusable", `${path} does not name the version of ${directory}`);
+    throw new DataDirectoryError(
+      "unusable",
+      `${path} does not contain a valid format version for ${directory}`,
+    );
   }
   if (version <= spokenVersions.newest) return version;
   throw new DataDirectoryError(

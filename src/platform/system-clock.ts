@@ -1,4 +1,4 @@
-// Implements the port `Clock` with the machine's clocks.
+// Implements the `Clock` interface with the machine's clocks.
 
 import { performance } from "node:perf_hooks";
 import { instant } from "../base/time.js";

@@ -1,5 +1,5 @@
-// The port for shutdown checkpoints, with one instance per process. It uses callbacks, so that the
-// simulator needs no promises.
+// The interface for reading and writing shutdown checkpoints, with one instance per process. It
+// uses callbacks, so that the simulator needs no promises.
 
 import type { StoreError } from "./log-store.js";
 

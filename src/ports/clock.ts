@@ -1,4 +1,4 @@
-// The port for time: a node's monotonic clock and its wall clock. Never compare them across nodes.
+// The interface to a node's monotonic clock and its wall clock. Never compare them across nodes.
 
 import type { Instant } from "../base/time.js";
 

@@ -1,4 +1,4 @@
-// The port for unique names: request ids, client ids, cluster ids.
+// The interface for generating unique IDs: request ids, client ids, cluster ids.
 
 /** Creates random identities. Seeded in the simulator. */
 export type Identity = {

@@ -1,5 +1,5 @@
-// The port for the files of the journal (PROTOCOL §21). It uses callbacks, so that the simulator
-// needs no promises.
+// The interface to the files of the write-ahead log (PROTOCOL §21). It uses callbacks, so that the
+// simulator needs no promises.
 
 import type { StoreError } from "./log-store.js";
 

@@ -1,5 +1,5 @@
-// The port for the Raft log on disk. Each node opens one instance before its driver starts. It uses
-// callbacks, so that the simulator needs no promises.
+// The interface to the Raft log on disk. Each node opens one instance before its driver starts. It
+// uses callbacks, so that the simulator needs no promises.
 
 import type { ClusterVersion } from "../model/cluster-version.js";
 

@@ -1,4 +1,4 @@
-// The port for the log: events with fields, by level.
+// The interface for structured logging: messages with a level and fields.
 
 /** Fields of one log line. Values must be cheap to print. */
 export type LogFields = Readonly<Record<string, string | number | boolean | undefined>>;

@@ -1,4 +1,4 @@
-// The port for metrics: counters and gauges by name and labels.
+// The interface for recording metrics: counters and gauges by name and labels.
 
 export type MetricLabels = Readonly<Record<string, string>>;
 

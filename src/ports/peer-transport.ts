@@ -1,5 +1,5 @@
-// The port for messages between nodes. They arrive at most once, and in no particular order across
-// lanes.
+// The interface for messages between nodes. They arrive at most once, and in no particular order
+// across priority classes (lanes).
 
 import type { ClusterVersion, SpokenVersions } from "../model/cluster-version.js";
 import type { ClusterId, NodeId } from "../model/ids.js";

@@ -1,5 +1,5 @@
-// The port for running a long operation beside the node's main thread (PROTOCOL §16). The bytes
-// are the messages of model/long-steps.
+// The interface for running a long script or command in a background thread (PROTOCOL §16). The
+// threads exchange the encoded messages of model/long-steps.
 
 export type StepRun = {
   readonly job: Uint8Array;

@@ -1,4 +1,4 @@
-// The port for delayed work.
+// The interface for timers and deferred callbacks, which the simulator replaces.
 
 import type { Duration } from "../base/time.js";
 

@@ -1,5 +1,5 @@
 // Turns the cluster's invalidation events into tags to purge. It subscribes as a near cache does,
-// but acknowledges an invalidation only after the targets have purged it.
+// but acknowledges an invalidation only after the CDNs and proxies have purged it.
 
 import {
   type FeedSource,

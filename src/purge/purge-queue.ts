@@ -1,5 +1,6 @@
-// The pending purges of one target. Keys are deduplicated and batched while a request is in flight,
-// rate-limited or backing off, so a failing target gets no extra requests and misses no key.
+// The pending purges of one CDN or proxy. Keys are deduplicated and batched while a request is in
+// flight, rate-limited or backing off, so a failing target gets no extra requests and misses no
+// key.
 
 import { RateBucket } from "../base/rate-bucket.js";
 import { type Instant, instant } from "../base/time.js";

@@ -1,6 +1,6 @@
-// Bootstraps a Raft group whose initial voters know each other only by name (R10). They exchange
-// store ids, and start once all have agreed on one membership. Pure: it takes the peers' responses
-// and returns the next action.
+// Bootstraps a Raft group whose initial voters know each other only by name (PROTOCOL R10). They
+// exchange store ids, and start once all have agreed on one membership. Pure: it takes the peers'
+// responses and returns the next action.
 
 import { list, struct, text, union, type ValueOf } from "../base/shape.js";
 import { type NodeId, nodeName } from "../model/ids.js";

@@ -1,4 +1,4 @@
-// The encoding of messages between nodes. It begins with a format version.
+// The encoding of Raft messages. It begins with a format version.
 
 import { message } from "../base/shape.js";
 import { raftMessage } from "./message.js";

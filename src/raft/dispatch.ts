@@ -1,4 +1,5 @@
-// Passes messages to the functions of each role, after the common rules on terms (§5.1).
+// Passes Raft messages to the functions of each role, after the common rules on terms (Raft paper
+// §5.1).
 
 import { unreachable } from "../base/assert.js";
 import { onVote, onVoteReply, startCampaign } from "./election.js";

@@ -1,4 +1,5 @@
-// Elections: pre-vote and vote, and which nodes may take part (§5.2, §5.4.1, R5, R9).
+// Raft elections: pre-vote and vote, and which nodes may take part (Raft paper §5.2, §5.4.1;
+// PROTOCOL R5, R9).
 
 import { after } from "../base/time.js";
 import type { NodeId, Term } from "../model/ids.js";

@@ -1,4 +1,4 @@
-// Checks the invariants of one node after every step.
+// Checks the invariants of one Raft node after every step.
 
 import { assert } from "../base/assert.js";
 import type { LogIndex, NodeId, Term } from "../model/ids.js";

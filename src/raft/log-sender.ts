@@ -1,5 +1,6 @@
-// Sends a leader's messages to its followers: appends in probe and replicate flow, chunks in
-// snapshot flow, heartbeats. Runs when a Ready is made, so that recent proposals leave together.
+// Sends a Raft leader's appends, snapshot chunks and heartbeats, according to each follower's state
+// (probe, replicate or snapshot). It runs when the driver collects a `Ready`, so that recent
+// proposals are batched.
 
 import { assert } from "../base/assert.js";
 import type { LogIndex } from "../model/ids.js";

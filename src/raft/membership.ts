@@ -1,5 +1,6 @@
 // Raft group membership. A member is a node ID plus the ID of its data directory, so a node that
-// lost its disk is a new member (R9). A change takes effect when logged, before it is committed.
+// lost its disk is a new member (PROTOCOL R9). A change takes effect when logged, before it is
+// committed.
 
 import { assert, unreachable } from "../base/assert.js";
 import { lackable, list, message, optional, struct, text, type ValueOf } from "../base/shape.js";

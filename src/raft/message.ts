@@ -1,5 +1,5 @@
-// The messages between the nodes of a group. Each names its sender's store (R9). Messages may be
-// lost, repeated, delayed or reordered without harm.
+// The messages between the nodes of a Raft group. Each carries the ID of its sender's data
+// directory (PROTOCOL R9). Messages may be lost, repeated, delayed or reordered without harm.
 
 import {
   bits32,

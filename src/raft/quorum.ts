@@ -1,5 +1,5 @@
 // All quorum arithmetic: majorities of one set of voters, or of both halves in a joint
-// configuration. Learners never count (R3).
+// configuration. Learners never count (PROTOCOL R3).
 
 import type { LogIndex } from "../model/ids.js";
 import { logIndex } from "../model/ids.js";

@@ -1,5 +1,5 @@
-// The log since the last purge, in memory, and how much of it is durable. It knows nothing of
-// roles. follower.ts decides (and asserts) what may be truncated.
+// The Raft log since the last compaction, in memory, and how much of it is durable. It knows
+// nothing of roles. follower.ts decides (and asserts) what may be truncated.
 
 import { assert } from "../base/assert.js";
 import { bytesEqual } from "../base/bytes.js";

@@ -1,5 +1,6 @@
-// The whole state of one node, and the steps that all roles share: time, terms, commits, sending.
-// The roles (election, leader, follower) are functions over this record. Only raft.ts owns it.
+// The whole state of one Raft node, and the steps that all roles share: time, terms, commits,
+// sending. The roles (election, leader, follower) are functions over this record. Only raft.ts owns
+// it.
 
 import type { Random } from "../base/random.js";
 import { after, type Duration, type Instant, later, longAgo } from "../base/time.js";

@@ -1,5 +1,5 @@
-// The whole contract between driver and core: the effects that the driver carries out, their order,
-// and the state that the core starts from.
+// The contract between the pure Raft state machine and its driver: the effects that the driver
+// carries out (`Ready`), their order, and the initial state.
 
 import { optional, struct, type ValueOf } from "../base/shape.js";
 import { type LogIndex, type NodeId, nodeName, type Term } from "../model/ids.js";

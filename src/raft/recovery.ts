@@ -1,5 +1,5 @@
-// Decides whether a node may trust its own disk (R7). A damaged store is refused with the reason,
-// since the vote of a node with a truncated log could lose a committed entry.
+// Validates a node's stored Raft log at startup (PROTOCOL R7). A damaged store is refused with the
+// reason, since the vote of a node with a truncated log could lose a committed entry.
 
 import { DecodeError } from "../base/binary.js";
 import type { LogIndex } from "../model/ids.js";
@@ -124,7 +124,7 @@ function readLog(records: StoredRecords, covered: number, lastDurable: number): 
 function readRecord(record: { index: number; bytes: Uint8Array }): LogEntry | string {
   try {
     const entry = decodeEntry(record.bytes);
-    if (entry.index !== record.index) return `it holds entry ${entry.index}`;
+    if (entry.index !== record.index) return `the record contains entry ${entry.index} instead`;
     if (entry.kind === "membership") decodeMembership(entry.data);
     return entry;
   } catch (error) {
@@ -142,9 +142,14 @@ function inconsistency(
   for (const { index, term } of entries) {
     const isAfterSnapshot = meta !== undefined && index > meta.lastIndex;
     const floor = isAfterSnapshot ? Math.max(lastTerm, meta.lastTerm) : lastTerm;
-    if (term < floor) return refused("LOG_INCONSISTENT", index, `term ${term} after ${floor}`);
+    if (term < floor)
+      return refused("LOG_INCONSISTENT", index, `the term decreases from ${floor} to ${term}`);
     if (index === meta?.lastIndex && term !== meta.lastTerm) {
-      return refused("LOG_INCONSISTENT", index, `term ${term}, in the snapshot ${meta.lastTerm}`);
+      return refused(
+        "LOG_INCONSISTENT",
+        index,
+        `the entry has term ${term}, but the snapshot has ${meta.lastTerm}`,
+      );
     }
     lastTerm = term;
   }
@@ -162,7 +167,7 @@ function inconsistency(
 }
 
 function gap(missing: number, next: number): LogRefusal {
-  return refused("LOG_GAP", missing, `the next entry is ${next}`);
+  return refused("LOG_GAP", missing, `entries are missing before entry ${next}`);
 }
 
 function refused(reason: RefusalReason, index: number, detail: string): LogRefusal {

@@ -1,5 +1,5 @@
 // A snapshot of the state machine as Raft sees it: opaque bytes with their log position and
-// membership, under one checksum (R6).
+// membership, under one checksum (PROTOCOL R6).
 
 import { crc32c } from "../base/checksum.js";
 import { bits32, bytes, counter, message, struct, type ValueOf } from "../base/shape.js";

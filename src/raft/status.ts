@@ -1,4 +1,4 @@
-// The status of a node for operators, metrics and checkers. A copy, never live state.
+// The Raft status of a node for operators, metrics and checkers. A copy, never live state.
 
 import type { Instant } from "../base/time.js";
 import type { LogIndex, NodeId, Term } from "../model/ids.js";

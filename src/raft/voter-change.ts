@@ -56,7 +56,9 @@ export function planVoters(
   const alive = voters.filter(answers);
   if (alive.length < majority(voters.length) && !wish.force) {
     const who = alive.join(", ") || "nobody";
-    return no(`${majority(voters.length)} of ${voters.join(", ")} must agree; only ${who} answers`);
+    return no(
+      `a quorum needs ${majority(voters.length)} of ${voters.join(", ")}; responding: ${who}`,
+    );
   }
   return { ok: true, voters };
 }

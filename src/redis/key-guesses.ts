@@ -1,6 +1,7 @@
-// Predicts the keys of a script in the background, where each unexpected key costs a round trip
-// between threads. Long scripts typically read a list of ids, and then use `prefix .. id .. suffix`
-// for each. A wrong guess only reads and locks a few keys in vain.
+// Predicts and prefetches the keys of a Lua script that runs in the background thread, where each
+// unexpected key costs a round trip between threads. Long scripts typically read a list of ids, and
+// then use `prefix .. id .. suffix` for each. A wrong guess only reads and locks a few keys in
+// vain.
 
 import type { Reply } from "../resp/reply.js";
 import { bytesOf, textOf } from "./types/args.js";

@@ -1,5 +1,6 @@
-// The primary's side of staleness proofs for bounded reads (PROTOCOL §9). It tracks what it last
-// sent to each node, so that an idle shard costs one comparison and no bytes.
+// Reports a primary's replication positions to its replicas, which use them to bound their
+// staleness for reads (PROTOCOL §9). It tracks what it last sent to each node, so that an idle
+// shard costs one comparison and no bytes.
 
 import type { Instant } from "../base/time.js";
 import type { Epoch, Incarnation, NodeId, Sequence, ShardId, ShardTime } from "../model/ids.js";

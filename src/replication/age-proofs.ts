@@ -1,5 +1,5 @@
-// The replica's side of staleness proofs (PROTOCOL §9): derives the maximum age of its data from
-// the primaries' responses.
+// Computes how stale a replica's data can be at most, from the replication positions that its
+// primary reports. Bounded-staleness reads depend on it (PROTOCOL §9).
 
 import type { Instant } from "../base/time.js";
 import type { Epoch, Incarnation, NodeId, Sequence, ShardId } from "../model/ids.js";

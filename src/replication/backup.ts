@@ -1,5 +1,6 @@
-// The backup role for one epoch, whether in sync, lagging, rewinding or joining. It applies and
-// acknowledges records in order, and reports its position when it detects a gap.
+// The backup role for one epoch, whether in sync, lagging, rolling back diverged records or
+// joining. It applies and acknowledges records in order, and reports its position when it detects a
+// gap.
 
 import { DecodeError } from "../base/binary.js";
 import { after, type Instant } from "../base/time.js";

@@ -1,5 +1,6 @@
-// Sends and receives a full resynchronization (PROTOCOL §7): the tables, the hottest items, then a
-// scan of all items. Each chunk is ordered in the stream at the sequence at which it was read.
+// Sends and receives a full resynchronization (PROTOCOL §7): the shard's metadata, the hottest
+// items, then a scan of all items. Each chunk is ordered in the stream at the sequence at which it
+// was read.
 
 import type { Instant } from "../base/time.js";
 import type { Sequence, ShardTime } from "../model/ids.js";

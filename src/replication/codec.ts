@@ -1,5 +1,6 @@
 // Encodes replication messages. A frame carries the messages of all shards that two nodes share. It
-// names both incarnations, so that messages from or to a replaced process are ignored.
+// names the sending and the receiving process (incarnations), so that messages from or to a
+// replaced process are ignored.
 
 import { DecodeError, Reader, Writer } from "../base/binary.js";
 import { bytesIn, viewOf } from "../base/byte-ranges.js";
@@ -149,7 +150,7 @@ export function decodeFrame(
   const to = incarnation(reader.varint());
   const parts = reader.varint();
   if (parts === 0 || parts > allowanceParts)
-    throw new DecodeError(`invalid allowance of ${parts} thousandths`);
+    throw new DecodeError(`invalid memory allowance of ${parts} thousandths`);
   const messages = reader.list(() => decodeMessage(reader, plain, onDropped));
   const number = isNumbered ? reader.varint() : 0;
   const answer = isNumbered ? decodeAnswer(reader) : undefined;

@@ -1,4 +1,5 @@
-// What replication needs from the journal of a replica (PROTOCOL §21). The driver implements it.
+// The interface through which replication uses a replica's write-ahead log (PROTOCOL §21). The
+// driver implements it.
 
 import type { Sequence } from "../model/ids.js";
 import type { ShardStore } from "../model/shard-store.js";

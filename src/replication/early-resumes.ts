@@ -1,5 +1,6 @@
-// Buffers resume messages from replicas that the primary does not know yet. A new replica often
-// applies the map change first, and would otherwise have to wait for its retry.
+// Buffers requests to start replication (resume messages) from replicas that the primary does not
+// know yet. A new replica often applies the map change first, and would otherwise have to wait for
+// its retry.
 
 import { after, type Duration, type Instant } from "../base/time.js";
 import { type Member, sameMember } from "../model/shard-map.js";

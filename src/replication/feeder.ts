@@ -1,5 +1,6 @@
 // Sends each replica the records that it lacks, within its flow control window. When a replica
-// reports its position, decides whether it continues, rewinds or resynchronizes in full.
+// reports its position, decides whether it continues, rolls back diverged records or resynchronizes
+// in full.
 
 import { after, type Instant } from "../base/time.js";
 import type { Sequence } from "../model/ids.js";

@@ -1,5 +1,6 @@
 // The primary's view of the in-sync set (PROTOCOL §5, the maximal-set rule). A write needs acks
-// from every member of committed ∪ proposed, and from a joining replica before it is proposed.
+// from every member of both the committed set and any proposed set, and from a joining replica
+// before it is proposed.
 
 import { after, type Duration, type Instant } from "../base/time.js";
 import type { Sequence } from "../model/ids.js";

@@ -1,4 +1,5 @@
-// A replica's output. Messages go to the driver immediately; other effects queue until drained.
+// Collects the output of a replica's state machine. Messages go to the driver immediately; other
+// effects, such as Raft proposals and events, are queued until the driver takes them.
 
 import type { Member } from "../model/shard-map.js";
 import type { ReplicationMessage } from "./message.js";

@@ -1,5 +1,5 @@
-// Writes and reads the record of a plain set without a Writer or Reader. The bytes are those of
-// stream-record.ts; a test compares them. Hot path: bench:sdk.
+// Fast-path encoding and decoding of the replication record of a simple SET, directly in a buffer.
+// The bytes are those of stream-record.ts; a test compares them. Hot path: bench:sdk.
 
 import { copyRange, rangesEqual } from "../base/byte-ranges.js";
 import { InternedTexts, utf8, utf8In } from "../base/bytes.js";

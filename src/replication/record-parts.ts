@@ -1,6 +1,7 @@
-// Transfers a record that fits no message in parts (PROTOCOL §16). It remains one record with one
-// sequence: a replica applies it only once it has all parts, so a failover never sees half of it.
-// The parts obey the replica's flow control window, and their acknowledgements count as progress.
+// Transfers a replication record in parts if it exceeds the message size limit (PROTOCOL §16). It
+// remains one record with one sequence: a replica applies it only once it has all parts, so a
+// failover never sees half of it. The parts obey the replica's flow control window, and their
+// acknowledgements count as progress.
 
 import { Reader } from "../base/binary.js";
 import type { Sequence } from "../model/ids.js";

@@ -1,6 +1,7 @@
 // A bounded log of a replica's latest records, used to catch up lagging replicas and to find the
-// keys that a rewind must fetch. Records are stored in a few large buffers, because millions of
-// heap objects would cause long GC pauses. Most fully replicated records are dropped.
+// keys to refetch when diverged records are rolled back. Records are stored in a few large buffers,
+// because millions of heap objects would cause long GC pauses. Most fully replicated records are
+// dropped.
 
 import { assert } from "../base/assert.js";
 import { Reader, Writer } from "../base/binary.js";

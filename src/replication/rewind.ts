@@ -1,5 +1,5 @@
-// The replica's side of a rewind (PROTOCOL §6.5): fetches every key in its diverged records, then
-// the tables, and reports the lost writes.
+// Rolls back the records that a replica has but its new primary lacks (a rewind; PROTOCOL §6.5). It
+// refetches every key that they changed, then the shard's metadata, and reports the lost writes.
 
 import type { Instant } from "../base/time.js";
 import { noSequence } from "../model/sequence.js";

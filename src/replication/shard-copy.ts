@@ -1,5 +1,5 @@
-// The data of one replica: store, replication log, lineage and position. Only this file applies
-// records to the store, so nothing else can change an item.
+// The data of one replica: store, replication log, epoch history and position. Only this file
+// applies records to the store, so nothing else can change an item.
 
 import { assert } from "../base/assert.js";
 import type { Instant } from "../base/time.js";

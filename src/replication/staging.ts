@@ -1,5 +1,6 @@
-// Stages the data of a rewind (PROTOCOL §6.5): diverged keys, their current values, the tables and
-// new records. The replica keeps its old state until it can switch atomically.
+// Buffers what a replica receives while it rolls back diverged records (PROTOCOL §6.5): the current
+// values of the affected keys, the shard's metadata and new records. The replica keeps its old
+// state until it can switch atomically.
 
 import { assert } from "../base/assert.js";
 import { toHex } from "../base/bytes.js";

@@ -302,7 +302,8 @@ export class FakeStore {
   #demand(namespace: string): void {
     if (this.#namespaces.has(namespace)) return;
     demand(namespaceProblem(namespace));
-    if (!this.#takesAll) throw new CacheError("UNKNOWN_NAMESPACE", `no namespace "${namespace}"`);
+    if (!this.#takesAll)
+      throw new CacheError("UNKNOWN_NAMESPACE", `namespace "${namespace}" does not exist`);
     this.#namespaces.add(namespace);
   }
 }

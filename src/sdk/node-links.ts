@@ -1,5 +1,5 @@
-// Keeps a stream open from a worker to every cache node. The worker reports its status and
-// capabilities on it, and receives tasks.
+// Keeps a stream open from a worker process, such as `holdfast origin`, to every cache node. The
+// worker reports its status and capabilities on it, and receives tasks.
 
 import type { Client, ClientDuplexStream } from "@grpc/grpc-js";
 import type { cache } from "../gen/messages.js";

@@ -69,7 +69,7 @@ async function run(words: readonly string[]): Promise<void> {
       onReplace: (pod) => logger.info("replacing outdated pod", { pod }),
     }),
     onTrouble: (task, reason) => {
-      if (reason === undefined) logger.info(`can ${task} again`);
+      if (reason === undefined) logger.info(`recovered: can ${task} again`);
       else logger.warn(`cannot ${task}`, { reason });
     },
   }).run();

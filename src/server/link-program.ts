@@ -1,4 +1,5 @@
-// `holdfast link`: runs the link worker with its log, health check and metrics.
+// `holdfast link`: runs the worker that forwards invalidations to other regions' clusters, with its
+// log, health check and metrics.
 
 import { HttpServer } from "../api/http/server.js";
 import { type LinkWorkerOptions, linkSettings } from "../link/link-options.js";
@@ -53,7 +54,7 @@ async function work(options: LinkWorkerOptions, listen: string | undefined): Pro
     },
   });
   if (listen !== undefined) await server.listen(listen);
-  logger.info("linked", {
+  logger.info("link worker started", {
     links: worker
       .status()
       .map(({ name }) => name)
@@ -74,7 +75,7 @@ async function work(options: LinkWorkerOptions, listen: string | undefined): Pro
 function notReady(links: readonly LinkStatus[]): string | undefined {
   const behind = links.find(({ following }) => following.shards < following.of);
   const { shards, of } = behind?.following ?? {};
-  return behind && `link ${behind.name} follows ${shards} of ${of} shards`;
+  return behind && `link ${behind.name} receives invalidations from ${shards} of ${of} shards`;
 }
 
 for (const stream of [process.stdout, process.stderr]) stream.on("error", () => undefined);

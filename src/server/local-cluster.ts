@@ -43,7 +43,7 @@ const flagSpecs: FlagSpecs = {
   regions: { value: "NAME:N,…", help: "nodes per region, such as eu:2,us:2; home region first" },
   linked: {
     value: "NAME,…",
-    help: "run a linked cluster of one node per region, such as eu,us,ap",
+    help: "run one single-node cluster per region, such as eu,us,ap, sharing invalidations",
   },
   shards: { value: "N", help: firstShardsHelp },
   data: { value: "DIR", help: "data directory (default: ./.holdfast)" },

@@ -139,7 +139,7 @@ function endOnSignals(running: RunningNode, stopMsMax: number): void {
   const leave = (signal: NodeJS.Signals): void => {
     if (leaving) return;
     leaving = true;
-    running.logger.info("leaving", { signal });
+    running.logger.info("shutting down", { signal });
     const begun = performance.now();
     const handedOver = running.leave(stopMsMax - closingMs);
     const left = (): number => stopMsMax - closingMs - (performance.now() - begun);
@@ -161,7 +161,7 @@ function endOnSignals(running: RunningNode, stopMsMax: number): void {
   // The starter may have died while this node started.
   if (process.send !== undefined && !process.connected) stopAtOnce();
   process.on("uncaughtException", (error) => {
-    running.logger.error("uncaught", { reason: error.stack ?? error.message });
+    running.logger.error("uncaught exception", { reason: error.stack ?? error.message });
     running.logger.flush();
     fail(error.stack ?? error.message, 1);
   });

@@ -1,4 +1,5 @@
-// `holdfast purge`: runs the purge worker with its log, health check and metrics.
+// `holdfast purge`: runs the worker that purges CDN and proxy caches, with its log, health check
+// and metrics.
 
 import { HttpServer } from "../api/http/server.js";
 import { onEndSignal } from "../platform/end-signals.js";
@@ -38,7 +39,7 @@ async function work(options: PurgeOptions, listen: string | undefined): Promise<
     onAll: (reason) => logger.warn("purging all pages", { reason }),
     onFailure: (cache, error) => logger.warn("purge failed", { cache, reason: reasonOf(error) }),
     onPurged: (cache, keys, ms) => {
-      logger.info("purged", { cache, keys: keys?.length ?? "all", ms: Math.ceil(ms) });
+      logger.info("purge completed", { cache, keys: keys?.length ?? "all", ms: Math.ceil(ms) });
     },
     onWarning: (message, fields) => logger.warn(message, fields),
   });
@@ -70,7 +71,7 @@ function notReady({ following, errors }: PurgeStatus): string | undefined {
   const [error] = errors;
   if (error !== undefined) return error.join(": ");
   const { shards, of } = following;
-  return shards < of ? `follows ${shards} of ${of} shards` : undefined;
+  return shards < of ? `receives invalidations from ${shards} of ${of} shards` : undefined;
 }
 
 for (const stream of [process.stdout, process.stderr]) stream.on("error", () => undefined);

@@ -1,4 +1,4 @@
-// The entry point of the background thread that runs a node's long operations.
+// The entry point of the background thread that runs a node's long Redis scripts and commands.
 
 import { runDetached } from "../cache/write/detached-view.js";
 import { serveSteps } from "../platform/step-thread.js";

@@ -1,4 +1,5 @@
-// Connects the Redis engine to this process, on the main thread and in the background thread.
+// Creates a node's two instances of the Redis command engine: one on the main thread, and one in
+// the background thread that runs long scripts.
 
 import { randomBytes } from "node:crypto";
 import { refusedInScripts } from "../api/resp/all-commands.js";

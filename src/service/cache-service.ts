@@ -319,7 +319,7 @@ export class CacheService {
     ongoing.isCurrent = true;
     if (confirmed) this.#dispatch(ongoing, this.#node.clock.now());
     else
-      this.#refuse(ongoing, "NO_LEADER", "unknown namespace, and no Raft leader to confirm that");
+      this.#refuse(ongoing, "NO_LEADER", "unknown namespace; no Raft leader to check if it is new");
   }
 
   #forward(ongoing: RequestContext, shard: Shard, to: NodeId, now: Instant): void {

@@ -1,5 +1,6 @@
-// Serves reads from a replica (PROTOCOL §9). A bounded read needs a staleness proof, and a session
-// read needs everything that the session has seen. Otherwise the read goes to the primary.
+// Serves reads from a replica (PROTOCOL §9). For a bounded-staleness read the replica must be
+// provably fresh enough, and for a session read it must have everything that the session has seen.
+// Otherwise the read goes to the primary.
 
 import { counter, message, optional } from "../base/shape.js";
 import type { Instant } from "../base/time.js";

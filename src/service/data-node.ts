@@ -1,4 +1,4 @@
-// The part of a node that the data plane's services use.
+// The interface through which the services that handle data requests access their node.
 
 import type { Instant } from "../base/time.js";
 import type { Origin } from "../control/origin/origin.js";

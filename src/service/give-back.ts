@@ -1,4 +1,5 @@
-// Releases an abandoned load lease, so that the next caller gets it immediately.
+// Releases an unused load lease (the right to load a missing key), so that the next caller gets it
+// immediately.
 
 import { after } from "../base/time.js";
 import { unusedLoad } from "../driver/shard/shard-loads.js";

@@ -1,5 +1,5 @@
-// The status of a call that the client or a relay never sent. Such a call had no effect, so it can
-// be retried on another node.
+// The gRPC status of a call that the client or a relay never sent. Such a call had no effect, so it
+// can be retried on another node.
 
 import { status } from "@grpc/grpc-js";
 import type { Ending } from "./frame-stream.js";

@@ -19,7 +19,7 @@ function shard(config = {}, shares = {}) {
 describe("a refusal", () => {
   it("names an unknown namespace", () => {
     const text = shard().refusal(setRequest("k", "v", { namespace: "users" }));
-    expect(text).toBe('UNKNOWN_NAMESPACE: namespace "users" is unknown');
+    expect(text).toBe('UNKNOWN_NAMESPACE: namespace "users" does not exist');
     expect(shard().refusal(deleteRequest("k", "x"))).toContain("UNKNOWN_NAMESPACE");
     expect(shard().refusal(invalidateRequest([], "x"))).toContain("UNKNOWN_NAMESPACE");
   });

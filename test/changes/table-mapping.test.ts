@@ -60,7 +60,7 @@ it("finds the columns' values in a key", () => {
 
 it.each([
   ["{id", "has an unmatched {"],
-  ["users", "names no column"],
+  ["users", "must contain a column"],
   ["{org}{id}", "needs a separator between {org} and {id}"],
 ])("refuses the template %s", (text, reason) => {
   expect(() => new Template(text)).toThrow(reason);

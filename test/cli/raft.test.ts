@@ -33,7 +33,7 @@ it("is no failure where the voters are as asked for already", async () => {
   const promoted = await cachectl([...at, "raft", "promote", "n3"]);
   expect([promoted.code, promoted.out]).toEqual([
     0,
-    expect.stringMatching(/already match: voters n1/),
+    expect.stringMatching(/already as requested: voters n1/),
   ]);
   await cachectl([...at, "raft", "remove", "n3"]);
   expect((await cachectl([...at, "raft", "remove", "n3"])).code).toBe(0);
@@ -71,6 +71,6 @@ it("recovers from nothing but a voter's data directory", async () => {
   const empty = mkdtempSync(join(tmpdir(), "holdfast-recover-"));
   const words = ["--from-snapshot", empty, "--data", join(empty, "new"), "--id", "n1"];
   const { code, err } = await cachectl(["raft", "recover", ...words]);
-  expect([code, err]).toEqual([1, expect.stringContaining("holds no cluster")]);
+  expect([code, err]).toEqual([1, expect.stringContaining("no bootstrapped cluster")]);
   rmSync(empty, { recursive: true });
 });

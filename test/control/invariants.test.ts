@@ -36,7 +36,7 @@ describe("brokenInvariant", () => {
     expect(said(machine, { appliedIndex: appliedIndex - 1, mapVersion })).toContain("I5");
     expect(said(machine, { mapVersion: 1 as never })).toContain("mapVersion fell");
     expect(said(machine, { mapVersion: 999 as never })).toContain("ahead");
-    expect(said(machine, {})).toContain("mapVersion does not tell");
+    expect(said(machine, {})).toContain("mapVersion does not reflect");
     expect(said(machine, { mapVersion, shards: [...machine.state.shards] })).toContain(
       "mapVersion",
     );
@@ -63,7 +63,9 @@ describe("brokenInvariant", () => {
     expect(saidOfShard(machine, { ...kept, primary, backups })).toBeUndefined();
     expect(saidOfShard(machine, { ...kept, beginning: "cold" })).toContain("coldEpoch");
     expect(saidOfShard(machine, { ...kept, coldEpoch: next })).toContain("coldEpoch");
-    expect(saidOfShard(machine, { ...kept, coldEpoch: 1 as never })).toContain("coldEpoch fell");
+    expect(saidOfShard(machine, { ...kept, coldEpoch: 1 as never })).toContain(
+      "coldEpoch decreased",
+    );
   });
 
   it("sees a change without a new configVersion", () => {
@@ -92,7 +94,7 @@ describe("brokenInvariant", () => {
     const nodes = new Map([...machine.state.nodes, [node.id, { ...node, state: "GONE" as const }]]);
     expect(said(machine, { nodes })).toContain("I15");
     expect(saidOfShard(machine, { inSync: [...inSync, stale] })).toContain(
-      "without a settled copy",
+      "has no complete replica",
     );
   });
 
@@ -101,18 +103,18 @@ describe("brokenInvariant", () => {
     const [n1, n2, n3] = ["n1", "n2", "n3"].map((name) => machine.member(name));
     if (!(n1 && n2 && n3)) throw new Error("no members");
     expect(saidOfShard(machine, { inSync: [n2] })).toContain("primary is not in");
-    expect(saidOfShard(machine, { inSync: [n1, n3] })).toContain("settled copy");
-    expect(saidOfShard(machine, { inSync: [n1, n3], joining: [n3] })).toContain("settled copy");
-    expect(saidOfShard(machine, { inSync: [n1, n1] })).toContain("twice");
-    expect(saidOfShard(machine, { backups: [n2, n2] })).toContain("two copies");
-    expect(saidOfShard(machine, { joining: [n2] })).toContain("two copies");
+    expect(saidOfShard(machine, { inSync: [n1, n3] })).toContain("complete replica");
+    expect(saidOfShard(machine, { inSync: [n1, n3], joining: [n3] })).toContain("complete replica");
+    expect(saidOfShard(machine, { inSync: [n1, n1] })).toContain("duplicate");
+    expect(saidOfShard(machine, { backups: [n2, n2] })).toContain("two replicas");
+    expect(saidOfShard(machine, { joining: [n2] })).toContain("two replicas");
   });
 
   it("sees operations and shards that do not name each other", () => {
     const machine = served();
     machine.must(machine.begin(0, "n2"));
-    expect(saidOfShard(machine, { pendingOp: undefined })).toContain("no shard names");
-    expect(saidOfShard(machine, { pendingOp: 7 })).toContain("not under way");
+    expect(saidOfShard(machine, { pendingOp: undefined })).toContain("no shard refers");
+    expect(saidOfShard(machine, { pendingOp: 7 })).toContain("not running");
     const pendingOp = 1;
     const configVersion = (machine.index + 1) as never;
     const other = { ...machine.shard(1), pendingOp, configVersion };
@@ -141,7 +143,7 @@ describe("brokenInvariant", () => {
     if (node === undefined) throw new Error("no node");
     expect(said(machine, { nodes: new Map() })).toContain("vanished");
     const fallen = new Map([[node.id, { ...node, incarnation: 1 as never }]]);
-    expect(said(machine, { nodes: fallen })).toContain("incarnation fell");
+    expect(said(machine, { nodes: fallen })).toContain("incarnation decreased");
   });
 });
 

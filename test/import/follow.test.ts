@@ -361,7 +361,7 @@ describe.skipIf(!hasRedis7())("an import that follows (needs redis-server 7 or n
     await later?.everywhere("SET", "k", 2);
     await expect(earlier?.everywhere("SET", "k", 3)).rejects.toThrow(/another importer/);
     await cache.admin.setNamespace("default", { import: "switched" });
-    await expect(later?.everywhere("SET", "k", 4)).rejects.toThrow(/is not following/);
+    await expect(later?.everywhere("SET", "k", 4)).rejects.toThrow(/is not being copied/);
     expect(await ours.get("k")).toBe("2");
     for (const side of [earlier, later]) side?.close();
   });

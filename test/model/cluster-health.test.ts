@@ -24,7 +24,7 @@ it("is flawless when nothing is missing", () => {
 it("says when a region alone has the copies, and when it goes on without the others", () => {
   const refusing = health({ shards: { ...shards, refusing: 8 } });
   expect(refusing.isHealthy).toBe(false);
-  expect(refusing.summary).toContain("8 of 8 refuse deletes and in-sync writes");
+  expect(refusing.summary).toContain("8 of 8 shards reject deletes and in-sync writes");
   const alone = health({ leftOut: ["us"] });
   expect(alone.isHealthy).toBe(false);
   expect(alone.problems).toEqual([expect.stringContaining("until us has caught up")]);
@@ -58,7 +58,7 @@ it("is healthy with fewer nodes than copies are wanted, and says so", () => {
   expect(health({ copies: 5 })).toMatchObject({
     isHealthy: true,
     isFlawless: false,
-    problems: ["copies=5 needs as many nodes; there are 3, with one replica each"],
+    problems: ["copies=5 needs 5 nodes; there are 3, with one replica each"],
   });
 });
 

@@ -59,7 +59,9 @@ describe("a limit", () => {
     expect(take(marks, limit, 300 + refused.retryAfterMs - 1).allowed).toBe(false);
     expect(take(marks, limit, 300 + refused.retryAfterMs).allowed).toBe(true);
     expect(take(marks, { ...limit, cost: 2 }, 300).retryAfterMs).toBe(800);
-    expect(() => take(marks, { ...limit, cost: 4 }, 300)).toThrow("above the limit's max of 3");
+    expect(() => take(marks, { ...limit, cost: 4 }, 300)).toThrow(
+      "exceeds the rate limit's max of 3",
+    );
   });
 });
 
@@ -126,7 +128,7 @@ describe("a lock", () => {
     expect(outcomeOf({})).toContain('"fenceToken":78');
     const cure = "cachectl namespace set jobs eviction=none write_concern=insync min_in_sync=2";
     expect(outcomeOf({ eviction: "lru" })).toContain(`may evict a lock; run: ${cure}`);
-    expect(outcomeOf({ writeConcern: "async" })).toContain("only one node has");
+    expect(outcomeOf({ writeConcern: "async" })).toContain("could lose a lock");
     expect(outcomeOf({ minInSync: 1 })).toContain(cure);
     expect(outcomeOf({ ttlMaxMs: 500 })).toContain("expire too early; run: cachectl namespace set");
     expect(outcomeOf({ ttlJitterPct: 50 })).toContain('"fenceToken":78');

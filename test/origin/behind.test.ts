@@ -203,7 +203,7 @@ describe.skipIf(isMissing)("many rows at once", () => {
     const isTold = what.includes("told");
     expect(result).toEqual([{ text: isTold ? "a1 b2 c3 d9 e5" : "a2 b3 c1 d9 e5" }]);
     expect(refused).toHaveLength(isTold ? 4 : 1);
-    const reason = "the row needs the place of b, which needs that of another row";
+    const reason = "unique conflict on place with b, which conflicts with another row";
     if (isTold) expect(refused[0]?.message).toContain(reason);
   });
 

@@ -115,7 +115,7 @@ describe.skipIf(isMissing)("a worker for cached queries", () => {
       "public.events": { key: [], version, changes: [] },
       "public.events_2026": "is a partition; query its parent table instead",
       "public.secrets": { key: [["id", "number"]], version, guards: [], calls: [], changes: null },
-      "public.brief": expect.stringContaining("is not logged"),
+      "public.brief": expect.stringContaining("is not WAL-logged"),
       "public.names": expect.stringContaining("is a view"),
     });
     expect(worker.status()).toMatchObject({ state: "following", trouble: undefined });

@@ -147,7 +147,7 @@ describe.skipIf(isMissing)("a worker", () => {
 
   it("follows the other tables when the log lacks one, and says so", async () => {
     await postgres.sql("ALTER TABLE logs SET UNLOGGED");
-    const trouble = expect.stringContaining('"logs" is not logged');
+    const trouble = expect.stringContaining('"logs" is not WAL-logged');
     await eventually(() => expect(worker.status()).toMatchObject({ state: "failing", trouble }));
     await calm().set("2", "old");
     await postgres.sql("INSERT INTO calm VALUES (2)");

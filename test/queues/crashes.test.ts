@@ -39,7 +39,7 @@ it("shows a queue that waits for an unreadable journal, until an operator gives 
 
   const run = (...args: string[]) => cachectl(["--endpoints", `${cluster.addresses}`, ...args]);
   const page = (path: string) => fetch(`http://127.0.0.1:${ports.base + 100}${path}`);
-  const advice = /jobs is closed and waits for n1: .?cachectl namespace recover jobs/;
+  const advice = /jobs is unavailable until .* from n1: .?cachectl namespace recover jobs/;
   await eventually(async () => expect((await run("status")).out).toMatch(advice), 200);
   const metrics = async () => (await page("/metrics")).text();
   await eventually(async () => expect(await metrics()).toContain("holdfast_namespaces_closed 1"));
@@ -52,5 +52,5 @@ it("shows a queue that waits for an unreadable journal, until an operator gives 
 
   await eventually(async () => expect((await run("namespace", "recover", "jobs")).code).toBe(0));
   await eventually(write);
-  expect((await run("losses")).out).toContain("lost: no node had the durable namespaces");
+  expect((await run("losses")).out).toContain("lost: no node had the data");
 });

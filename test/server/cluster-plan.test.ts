@@ -98,6 +98,6 @@ it("a node that died is started again; one whose store is damaged gets an empty 
   );
   const damaged = deathNotice(node, "MANIFEST is damaged", true);
   expect(damaged).toContain(`mv ${node.directory} "$old" && mkdir`);
-  expect(damaged).toContain("comes back as a learner");
+  expect(damaged).toContain("rejoin with an empty one as a learner");
   expect(damaged).not.toContain("Start it again");
 });

@@ -331,7 +331,7 @@ describe("bad bytes", () => {
       stream.on("error", resolve);
       stream.write(Buffer.from([0x12, 0x00]));
     });
-    expect(error.details).toContain("hello");
+    expect(error.details).toContain("handshake");
     client.close();
   });
 });

@@ -49,7 +49,7 @@ describe("--join", () => {
 
   it("is refused under the name of a living node, and starts again without the address", async () => {
     await expect(joined(await configOf("n1", first.address))).rejects.toThrow(
-      /n1 is a node at 127/,
+      /n1 is in use at 127/,
     );
     const again = await joined(await configOf("n2", "127.0.0.1:1"));
     expect(again.voters).toMatchObject([{ id: "n1", address: first.address }]);

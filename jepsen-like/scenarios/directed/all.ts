@@ -1,4 +1,5 @@
-// All directed scenarios by name.
+// All directed scenarios by name. Unlike a random one, a directed scenario scripts a specific
+// sequence of faults.
 
 import { awaitedReturnScenarios } from "./awaited-returns.js";
 import { foundingScenarios } from "./bootstraps.js";

@@ -1,5 +1,6 @@
-// Scripts of nodes that end as planned and come back (PROTOCOL §12): the others keep their places,
-// but not for ever, and not where that would be dangerous.
+// Scenarios in which nodes shut down gracefully and return (PROTOCOL §12). The cluster waits for
+// them instead of rebuilding their replicas, but only for a limited time, and only where that is
+// safe.
 
 import { copiesOf } from "../../../src/model/shard-map.js";
 import type { SimNode } from "../../world/sim/sim-node.js";

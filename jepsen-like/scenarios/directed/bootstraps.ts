@@ -1,5 +1,5 @@
-// Scripts of clusters whose voters know each other only by name (PROTOCOL R10): they are founded
-// once, by all of them, and never again while a disk of the founding is left.
+// Scenarios for bootstrapping a cluster whose voters know each other only by name (PROTOCOL R10).
+// Bootstrap needs all voters, and must not happen again while any of the original disks survives.
 
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";

@@ -1,5 +1,5 @@
-// Directed scenarios of the control plane's other promises (PROTOCOL §2, §3 R7, §8, §9): configs
-// and when they are effective, exactly-once requests of operators, damaged logs, watched maps.
+// Scenarios for the control plane (PROTOCOL §2, §3 R7, §8, §9): when settings take effect,
+// exactly-once admin requests, corrupt Raft logs, and streams of shard map updates.
 
 import { instant } from "../../../src/base/time.js";
 import type { Command } from "../../../src/control/commands/command.js";

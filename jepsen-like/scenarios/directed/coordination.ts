@@ -1,5 +1,5 @@
-// Scripts about locks and rate limits (PROTOCOL §17): a fencing token is greater than all before
-// it, whatever became of the shard, and a limit forgets at most what a failover lost.
+// Scenarios for locks and rate limits (PROTOCOL §17). Fencing tokens must increase whatever happens
+// to the shard, and a rate limit may forget only the events that a failover lost.
 
 import { utf8 } from "../../../src/base/bytes.js";
 import {

@@ -1,5 +1,5 @@
-// Scripts of reads that a copy other than the primary may answer (PROTOCOL §9): bounded reads are
-// never older than allowed (I19), and a session never sees less than it has seen (I18).
+// Scenarios for reads from replicas (PROTOCOL §9). Bounded reads must respect their staleness bound
+// (invariant I19), and session reads must be monotonic (I18).
 
 import { fromUtf8, utf8 } from "../../../src/base/bytes.js";
 import type { GetRequest } from "../../../src/model/data-request.js";

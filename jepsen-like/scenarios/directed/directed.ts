@@ -1,5 +1,6 @@
-// Runs a directed scenario from one seed: boot, script, heal, liveness, all checks. The seed
-// decides only timings; the script decides what happens.
+// Runs a scripted (directed) scenario: starts the cluster, runs the script, ends all faults, then
+// checks recovery and all invariants. The seed decides only timings; the script decides what
+// happens.
 
 import { Random } from "../../../src/base/random.js";
 import { settingsForLease } from "../../../src/model/settings.js";

@@ -1,5 +1,5 @@
-// Scripts of two living processes that call themselves by one name (PROTOCOL §2, "One process a
-// name"): a file or a machine was copied. The first goes on undisturbed, the second ends.
+// Scenarios in which two running processes have the same node ID, as after cloning a machine
+// (PROTOCOL §2). The first must continue undisturbed, and the second must exit.
 
 import { nodeId } from "../../../src/model/ids.js";
 import { type SimNode, twinOf } from "../../world/sim/sim-node.js";

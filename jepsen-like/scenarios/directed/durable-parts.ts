@@ -1,4 +1,4 @@
-// Shared parts of the scripts about durable namespaces (PROTOCOL §21).
+// Helpers for the scenarios that test durable namespaces (PROTOCOL §21).
 
 import { fromUtf8 } from "../../../src/base/bytes.js";
 import type { LossRecord } from "../../../src/control/state/control-state.js";

@@ -1,5 +1,5 @@
-// Scripts about the recovery of durable namespaces (PROTOCOL §21): when a shard closes, whose offer
-// it takes, and what is recorded.
+// Scenarios for recovering durable namespaces from disk (PROTOCOL §21): when a shard waits for
+// recovery, which node's log it uses, and which loss is recorded.
 
 import { utf8 } from "../../../src/base/bytes.js";
 import type { JournalMode } from "../../../src/model/settings.js";

@@ -1,5 +1,5 @@
-// Scripts of failovers (PROTOCOL §6): which copy follows a primary and when it may answer, how long
-// a cold start waits, and how losses are recorded.
+// Scenarios for failovers (PROTOCOL §6): which replica succeeds a primary and when it may serve,
+// how long a shard waits before restarting empty, and how data loss is recorded.
 
 import type { Directed } from "./directed.js";
 import { displace } from "./lease-steps.js";

@@ -1,5 +1,5 @@
-// Scripts of invalidations over many shards (PROTOCOL §9): the answer to the caller when some parts
-// do not answer.
+// Scenarios for invalidations that span many shards (PROTOCOL §9): what the caller receives when
+// some shards do not respond.
 
 import { bytesEqual, utf8 } from "../../../src/base/bytes.js";
 import { instant } from "../../../src/base/time.js";

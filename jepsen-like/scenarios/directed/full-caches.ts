@@ -1,4 +1,5 @@
-// Scripts of caches that are full: which items stay, and that no node is overfilled (PROTOCOL §C2).
+// Scenarios for full caches: which items survive eviction, and that no node exceeds its memory
+// (PROTOCOL §C2).
 
 import { shardId } from "../../../src/model/ids.js";
 import { settingsForLease } from "../../../src/model/settings.js";

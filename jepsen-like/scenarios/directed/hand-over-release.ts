@@ -1,5 +1,6 @@
-// Scripts of planned hand-overs (PROTOCOL §7): what a primary's release promises, which leader may
-// act on it, and that only a committed entry ends the pause.
+// Scenarios for planned changes of primary (PROTOCOL §7): what the old primary guarantees when it
+// stops serving, which Raft leader may rely on that, and that only a committed entry ends the
+// pause.
 
 import type { Directed } from "./directed.js";
 import { displace, untilGranted } from "./lease-steps.js";

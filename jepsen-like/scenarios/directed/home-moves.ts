@@ -1,5 +1,5 @@
-// Scripts about another home region (PROTOCOL §13): votes move before it becomes home, whoever ends
-// in between.
+// Scenarios for changing the home region, which hosts the primaries (PROTOCOL §13). The Raft voters
+// must be redistributed first, even if a node fails in between.
 
 import { spreadProblem } from "../../../src/control/leader/vote-spread.js";
 import type { NodeId } from "../../../src/model/ids.js";

@@ -1,5 +1,5 @@
-// Scripts of keys that get most of all requests (PROTOCOL §15): they are found in time, treatment
-// lasts as long as the demand, and no answer is older than its reader allows.
+// Scenarios for hot keys (PROTOCOL §15). They must be detected in time and offloaded for as long as
+// they are hot, and no read may be staler than its caller allows.
 
 import { bytesEqual, fromUtf8, utf8 } from "../../../src/base/bytes.js";
 import type { GetRequest } from "../../../src/model/data-request.js";

@@ -1,5 +1,5 @@
-// Scripts about the journal (PROTOCOL §21): every member of a recovery set has every acknowledged
-// write on its disk, whatever happened to the replica or the disk before.
+// Scenarios for the write-ahead log (PROTOCOL §21). Every node that is eligible to restore a shard
+// must have all acknowledged writes on disk, whatever happened to its replica or disk before.
 
 import { utf8 } from "../../../src/base/bytes.js";
 import type { Directed } from "./directed.js";

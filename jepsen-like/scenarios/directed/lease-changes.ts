@@ -1,5 +1,6 @@
-// Scripts that change the length of leases while the cluster runs: no node may serve what another
-// may still serve under the old length, and no healthy node may seem dead by the new one.
+// Scenarios that change the lease duration of a running cluster. No node may take over a shard
+// while an old, longer lease is valid, and a shorter lease must not make a healthy node appear
+// dead.
 
 import { settingsForLease } from "../../../src/model/settings.js";
 import type { Directed } from "./directed.js";

@@ -1,4 +1,5 @@
-// Directed scenarios of the leader's side of leases: what it may grant, and whom it must not fence.
+// Scenarios for the Raft leader's side of leases: when it may grant one, and which nodes it must
+// not fence.
 
 import { settingsForLease } from "../../../src/model/settings.js";
 import type { SimNode } from "../../world/sim/sim-node.js";

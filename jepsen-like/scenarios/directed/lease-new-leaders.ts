@@ -1,5 +1,5 @@
-// Directed scenarios of a new leader that has not yet applied its predecessor's commits: it must
-// not confirm leases by its old state.
+// Scenarios for a new leader that has not yet applied its predecessor's commits: it must not renew
+// leases based on its outdated state.
 
 import { decodeLoggedCommand } from "../../../src/control/codec.js";
 import type { ShardId } from "../../../src/model/ids.js";

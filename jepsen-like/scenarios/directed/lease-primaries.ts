@@ -1,4 +1,4 @@
-// Directed scenarios of the primary's side of a lease: when it must stop answering.
+// Scenarios that check that a primary stops responding when its lease expires.
 
 import { settingsForLease } from "../../../src/model/settings.js";
 import type { Directed } from "./directed.js";

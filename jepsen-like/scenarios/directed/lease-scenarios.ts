@@ -1,4 +1,4 @@
-// All directed scenarios of leases (PROTOCOL §4).
+// The list of all scripted scenarios for primary leases (PROTOCOL §4).
 
 import type { Directed } from "./directed.js";
 import { leaderScenarios } from "./lease-leaders.js";

@@ -1,4 +1,4 @@
-// Steps that the directed scenarios of leases share.
+// Helpers for the scenarios that test primary leases.
 
 import type { LeaseMessage } from "../../../src/control/lease/message.js";
 import type { Shard } from "../../../src/model/shard-map.js";

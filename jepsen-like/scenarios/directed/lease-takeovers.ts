@@ -1,4 +1,4 @@
-// Directed scenarios of takeovers: how long a new primary waits for its predecessors' leases.
+// Scenarios for takeovers: how long a new primary waits for its predecessors' leases.
 
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";

@@ -1,6 +1,6 @@
-// The split-brain probe, and directed scenarios that show the stated limits: losses of asynchronous
-// writes, and losses with the last in-sync copy. Each demands the loss itself, its record, and that
-// the checkers would find it if nothing explained it.
+// A split-brain test, and scenarios that demonstrate the documented data loss: of asynchronous
+// writes, and after the last in-sync replica fails. Each requires that the loss occurs, that the
+// cluster reports it, and that the checkers would flag it if it were unreported.
 
 import { utf8 } from "../../../src/base/bytes.js";
 import type { LossRecord } from "../../../src/control/state/control-state.js";

@@ -1,5 +1,6 @@
-// Linked clusters for a script, with an application that loads from a database and invalidates
-// after each commit. Every hit is checked against the receipts so far (I49).
+// A test fixture of clusters that forward invalidations to each other, with an application that
+// loads from a database and invalidates after each commit. No cache hit may return a value whose
+// invalidation was confirmed (invariant I49).
 
 import { fromUtf8, utf8 } from "../../../src/base/bytes.js";
 import type { DataRequest, GetReply } from "../../../src/model/data-request.js";

@@ -1,5 +1,6 @@
-// The scenario `linked`: three linked clusters under a random workload and random faults
-// (PROTOCOL §20). In some seeds no fault loses data, and then no link may report a gap.
+// The scenario `linked`: three clusters that forward invalidations to each other, under a random
+// workload and random faults (PROTOCOL §20). In some seeds no fault loses data, and then no link
+// may report missed invalidations.
 
 import { settingsForLease } from "../../../src/model/settings.js";
 import type { Directed } from "./directed.js";

@@ -1,4 +1,4 @@
-// Directed scenarios for the rules of links between clusters (PROTOCOL §20).
+// Scenarios for forwarding invalidations between clusters (PROTOCOL §20).
 
 import { settingsForLease } from "../../../src/model/settings.js";
 import { hasMember } from "../../../src/model/shard-map.js";

@@ -1,5 +1,5 @@
-// Scripts about load leases (PROTOCOL §C4): a load begins, something happens, and then the load
-// ends.
+// Scenarios for load leases, which let one caller load a missing key (PROTOCOL §C4). Each injects
+// an event, such as an invalidation or a failover, between the start and the end of a load.
 
 import { utf8 } from "../../../src/base/bytes.js";
 import type { DataRequest, FillRequest, LoadRequest } from "../../../src/model/data-request.js";

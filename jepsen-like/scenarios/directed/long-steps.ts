@@ -1,4 +1,5 @@
-// Scenarios for long operations and pipelined transactions (PROTOCOL §16).
+// Scenarios for long scripts that run in the background thread, and pipelined transactions
+// (PROTOCOL §16).
 
 import { utf8 } from "../../../src/base/bytes.js";
 import { after } from "../../../src/base/time.js";

@@ -1,5 +1,5 @@
-// Scripts of full caches. After the loss of others a node may hold more copies than the budgets
-// allow for. Only the primaries' records evict, on whichever node they are.
+// Scenarios for memory pressure. After other nodes fail, a node may host more replicas than it has
+// memory for. Only primaries may evict, even if the full node is another one.
 
 import { firstRelease } from "../../world/sim/sim-network.js";
 import type { Directed } from "./directed.js";

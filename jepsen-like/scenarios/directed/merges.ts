@@ -1,5 +1,6 @@
-// Scripts of merges (PROTOCOL §7, ADR 35). Shards 0 and 1 become one, and the last shard gets the
-// id 1. Whatever happens meanwhile, all three keep what they had, and nothing dead comes back.
+// Scenarios for shard merges (PROTOCOL §7, ADR 35). Shards 0 and 1 become one, and the last shard
+// takes ID 1. Under any fault, all three must keep their data, and no deleted or invalidated item
+// may reappear.
 
 import { utf8 } from "../../../src/base/bytes.js";
 import { mergeOf, movesByShard } from "../../../src/control/state/operation.js";

@@ -1,4 +1,4 @@
-// Scripts of machines that get another address: configuration files name only the first addresses,
+// Scenarios in which nodes change their address: configuration files name only the first addresses,
 // so other nodes must learn the new ones from the nodes themselves and from the registry.
 
 import type { SimNode } from "../../world/sim/sim-node.js";

@@ -1,5 +1,5 @@
-// Scripts of moves (PROTOCOL §7): in each phase a node dies or stands still, or the operator
-// cancels. In the end the copy is on one of the nodes, and nothing acknowledged is lost.
+// Scenarios for replica moves (PROTOCOL §7). In each phase a node crashes or pauses, or the
+// operator cancels. The replica must end up on one of the nodes, with no acknowledged write lost.
 
 import { isUnderWay, type MoveRecord, movesByShard } from "../../../src/control/state/operation.js";
 import { copiesOf, type Shard } from "../../../src/model/shard-map.js";

@@ -1,5 +1,5 @@
-// Scripts of near caches (ADR 14): each tests one way in which an outdated value might stay near.
-// Every answer is judged at once, and again at the end of the run.
+// Scenarios for client-side (near) caches (ADR 14). Each tests one way in which a stale value might
+// stay cached. Every read is checked at once, and again at the end of the run.
 
 import { settingsForLease } from "../../../src/model/settings.js";
 import { ReplicationLog } from "../../../src/replication/replication-log.js";

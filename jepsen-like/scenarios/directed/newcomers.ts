@@ -1,4 +1,4 @@
-// Scripts of nodes that join and get their share without an operator (PROTOCOL §7).
+// Scenarios in which shards are rebalanced automatically onto new nodes (PROTOCOL §7).
 
 import { copiesOf } from "../../../src/model/shard-map.js";
 import type { SimNode } from "../../world/sim/sim-node.js";

@@ -1,5 +1,5 @@
-// Scripts about origins with a budget (PROTOCOL §C5): a cold cache, processes that end, a database
-// that is slow or never answers, and the loss of the whole cache.
+// Scenarios for the limit on database loads (PROTOCOL §C5): a cold cache, crashing processes, a
+// slow or unresponsive database, and the loss of the whole cache.
 
 import type { NamespaceRecord } from "../../../src/control/state/control-state.js";
 import type { Shard } from "../../../src/model/shard-map.js";

@@ -1,5 +1,5 @@
-// Scripts of origins (PROTOCOL §14): rows change in a simulated database, readers load them into
-// the cache, and in the end no old row may stand there.
+// Scenarios for change data capture (PROTOCOL §14). Rows change in a simulated database while
+// readers load them into the cache. In the end, no stale row may remain cached.
 
 import { fromUtf8 } from "../../../src/base/bytes.js";
 import { after } from "../../../src/base/time.js";

@@ -1,4 +1,5 @@
-// Scripts about checkpoints that lack evictable items, and about outages (PROTOCOL §12).
+// Scenarios for shutdown checkpoints that omit evictable items, and for outages of the whole
+// cluster (PROTOCOL §12).
 
 import { fromUtf8 } from "../../../src/base/bytes.js";
 import { settingsForLease } from "../../../src/model/settings.js";

@@ -1,5 +1,5 @@
-// Shared parts of several scripts: the nodes around a shard, bare requests outside the clients'
-// history, and filters for replication messages.
+// Helpers for scenarios: finding a shard's nodes, sending requests that are not recorded in the
+// history, and filtering replication messages.
 
 import { utf8 } from "../../../src/base/bytes.js";
 import type { DataRequest, SetRequest } from "../../../src/model/data-request.js";

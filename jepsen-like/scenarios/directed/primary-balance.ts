@@ -1,4 +1,5 @@
-// Scripts of primaries that return by themselves (PROTOCOL §7), and of those that stay.
+// Scenarios for automatic rebalancing of primaries after a node returns (PROTOCOL §7): which
+// primaries move back to it, and which must not move.
 
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";

@@ -1,4 +1,5 @@
-// One script for each row of the table in the job queue guide, which checks all three of its cells.
+// One scenario for each row of the failure table in docs/guides/job-queues.md. Each checks the
+// three outcomes that its row documents.
 
 import { type JournalMode, journalModes } from "../../../src/model/settings.js";
 import type { Directed } from "./directed.js";

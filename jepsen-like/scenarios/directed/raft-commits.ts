@@ -1,4 +1,4 @@
-// Directed scenarios of the log: when an entry is committed, and which entries followers accept.
+// Scenarios for the Raft log: when an entry is committed, and which entries followers accept.
 
 import { defaultRaftConfig } from "../../../src/raft/config.js";
 import type { Directed } from "./directed.js";

@@ -1,5 +1,5 @@
-// Directed scenarios of membership (PROTOCOL §3): which votes count while the voters change, and
-// which leader completes a change when its leader dies.
+// Scenarios for Raft membership changes (PROTOCOL §3): which votes count while the voters change,
+// and which leader completes a change when its leader dies.
 
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";

@@ -1,5 +1,5 @@
-// Directed scenarios of a voter whose data directory is restored from an older copy (PROTOCOL R7):
-// the disk is sound, and only the others know what it lacks.
+// Scenarios in which a voter's data directory is restored from an older backup (PROTOCOL R7). Its
+// log is intact, so only the other nodes can tell that entries are missing.
 
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";

@@ -1,4 +1,4 @@
-// All directed scenarios of Raft (PROTOCOL §3).
+// The list of all scripted scenarios for Raft (PROTOCOL §3).
 
 import type { Directed } from "./directed.js";
 import { commitScenarios } from "./raft-commits.js";

@@ -1,4 +1,4 @@
-// Steps that the directed scenarios of Raft share.
+// Helpers for the scenarios that test Raft.
 
 import { instant } from "../../../src/base/time.js";
 import type { RaftMessage } from "../../../src/raft/message.js";

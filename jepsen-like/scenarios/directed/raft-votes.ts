@@ -1,4 +1,4 @@
-// Directed scenarios of elections: whom a node may vote for, how often, and on what basis.
+// Scenarios for Raft elections: whom a node may vote for, how often, and on what basis.
 
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";

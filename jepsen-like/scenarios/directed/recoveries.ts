@@ -1,5 +1,6 @@
-// Scripts of a control plane whose voters are lost for good (PROTOCOL §11): an operator starts a
-// new cluster from one voter's data, and the remains of the old one must not disturb it.
+// Scenarios for disaster recovery after a permanent loss of quorum (PROTOCOL §11). An operator
+// starts a new cluster from one voter's data, and surviving nodes of the old cluster must not
+// disturb it.
 
 import { instant } from "../../../src/base/time.js";
 import type { Changed } from "../../../src/service/admin/admin-service.js";

@@ -1,4 +1,5 @@
-// The Redis workload while its shards fail over, are handed over, split, merged and restarted.
+// Scenarios that run Redis commands while their shards fail over, are handed over, split, merged
+// and restarted.
 
 import { utf8 } from "../../../src/base/bytes.js";
 import { slotOf } from "../../../src/model/slot.js";

@@ -1,5 +1,5 @@
-// Scripts about clusters that span regions (PROTOCOL §13): who is waited for, what survives the
-// loss of a region, and what happens to data that only a lost region had.
+// Scenarios for multi-region clusters (PROTOCOL §13): which replicas a write waits for, what
+// survives the loss of a region, and what happens to data that only a lost region had.
 
 import { utf8 } from "../../../src/base/bytes.js";
 import { instant } from "../../../src/base/time.js";

@@ -1,5 +1,5 @@
-// Scripts of nodes that are removed for good: the process ends once it learns of it, however late,
-// and the node may come back under its name with an empty disk.
+// Scenarios for permanent node removal. The process must exit once it learns of its removal,
+// however late, and the node may rejoin under the same ID with an empty disk.
 
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";

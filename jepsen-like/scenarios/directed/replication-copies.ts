@@ -1,5 +1,5 @@
-// Scripts about what a copy has besides its items (PROTOCOL §5, §6.5, §8): the shard's time, the
-// stamps of invalidations, the configs. A copy does nothing on its own.
+// Scenarios for replicated shard metadata (PROTOCOL §5, §6.5, §8): the clock, invalidations and
+// namespace settings. A replica may change them only as its primary's records say.
 
 import { utf8 } from "../../../src/base/bytes.js";
 import type { DataRequest } from "../../../src/model/data-request.js";

@@ -1,6 +1,5 @@
-// Scripts about the in-sync set and when a copy joins it (PROTOCOL §5, the maximal-set rule; §2,
-// incarnations): if a primary dies right after it added a copy, that copy must have everything it
-// acked.
+// Scenarios for adding a replica to the in-sync set (PROTOCOL §2, §5). If the primary crashes right
+// afterwards, that replica must have every acknowledged write.
 
 import { settingsForLease } from "../../../src/model/settings.js";
 import type { SimNode } from "../../world/sim/sim-node.js";

@@ -1,5 +1,5 @@
-// Scripts about copies that have more records than the shard's new primary (PROTOCOL §6.5, §6.6):
-// how they give them up, what must survive, and how the loss is reported.
+// Scenarios in which a replica has records that the new primary lacks (PROTOCOL §6.5, §6.6): how it
+// rolls them back, what must survive, and how the loss is reported.
 
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";

@@ -1,5 +1,5 @@
-// Scripts in which one answer stands for the acks of several frames and shards: it must never count
-// for a record that the copy lacks (PROTOCOL §5, the stream).
+// Scenarios for cumulative acknowledgements, which cover several replication messages and shards.
+// One must never count for a record that the replica lacks (PROTOCOL §5).
 
 import { after } from "../../../src/base/time.js";
 import type { SimNode } from "../../world/sim/sim-node.js";

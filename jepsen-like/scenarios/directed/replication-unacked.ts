@@ -1,5 +1,6 @@
-// Scripts in which a write reaches only its primary: no answer may reveal it, or anything that
-// follows from it, before every in-sync copy has it (PROTOCOL §5, write concern and dependencies).
+// Scenarios in which a write reaches only its primary: no response may reveal it, or anything that
+// follows from it, before every in-sync replica has it (PROTOCOL §5, write concern and
+// dependencies).
 
 import type { Directed } from "./directed.js";
 import {

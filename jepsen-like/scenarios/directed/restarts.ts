@@ -1,5 +1,5 @@
-// Scripts of processes that end and come back with what they held (PROTOCOL §12): alone, all at
-// once, with old files, and after the database has moved on.
+// Scenarios in which nodes restart from their shutdown checkpoints (PROTOCOL §12): singly, all at
+// once, with outdated files, and after the database has changed.
 
 import type { Directed } from "./directed.js";
 import { castShard, displace, moveTo, untilGranted, untilReplaced } from "./lease-steps.js";

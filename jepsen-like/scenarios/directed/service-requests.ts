@@ -1,5 +1,6 @@
-// Scripts of requests (PROTOCOL §1, §5, §11) that are forwarded, repeated, late, parked, or routed
-// by another epoch. Each takes effect at most once, whatever answer its caller gets.
+// Scenarios for requests that are forwarded, retried, delayed, queued for a primary, or routed with
+// the wrong epoch (PROTOCOL §1, §5, §11). Each must take effect at most once, whatever response its
+// caller gets.
 
 import { utf8 } from "../../../src/base/bytes.js";
 import { instant } from "../../../src/base/time.js";

@@ -1,6 +1,6 @@
-// Scripts of splits (PROTOCOL §7, ADR 15). In each phase a node dies or stands still, or the
-// operator cancels; a copy that has not forked yet is promoted, or one that was behind comes back.
-// In the end there are two shards or one, and nothing acknowledged is lost.
+// Scenarios for shard splits (PROTOCOL §7, ADR 15). In each phase a node crashes or pauses, or the
+// operator cancels; a replica that has not split yet is promoted, or a lagging one returns. The
+// split must complete or abort, with no acknowledged write lost.
 
 import { utf8 } from "../../../src/base/bytes.js";
 import { type SplitOperation, splitsByShard } from "../../../src/control/state/operation.js";

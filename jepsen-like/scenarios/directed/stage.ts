@@ -1,4 +1,4 @@
-// The stage of a directed scenario: a simulated cluster in which a script changes one thing at a
+// The fixture of a scripted scenario: a simulated cluster in which a script changes one thing at a
 // time and runs virtual time, event by event, until its condition holds.
 
 import { utf8 } from "../../../src/base/bytes.js";

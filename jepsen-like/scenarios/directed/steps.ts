@@ -1,5 +1,5 @@
-// Scripts about steps (PROTOCOL §16): several changes are all there or none, whoever is the
-// primary.
+// Scenarios for atomic operations (PROTOCOL §16): their changes take effect entirely or not at all,
+// even across a change of primary.
 
 import { utf8 } from "../../../src/base/bytes.js";
 import type { DataRequest, RequestIdentity, StepRequest } from "../../../src/model/data-request.js";

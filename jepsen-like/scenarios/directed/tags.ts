@@ -1,5 +1,5 @@
-// Scripts about tags whose invalidation copies have forgotten (ADR 20): the items it killed stay
-// dead, and a load that began before it is refused, whichever node is the primary by then.
+// Scenarios in which replicas have discarded an old tag invalidation to save memory (ADR 20). Its
+// items must stay invalid, and a load that began before it must be rejected, even by a new primary.
 
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";

@@ -1,5 +1,5 @@
-// Scripts of clusters with nodes of two releases: one by one they get the newer one, some go back
-// to the older, and the cluster version rises only when no node is left behind.
+// Scenarios for rolling upgrades and rollbacks between two releases. The cluster version may rise
+// only once every node runs the newer release.
 
 import { instant } from "../../../src/base/time.js";
 import { decodeLoggedCommand } from "../../../src/control/codec.js";

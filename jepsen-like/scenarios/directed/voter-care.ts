@@ -1,5 +1,5 @@
-// Scripts of clusters that grew from one voter (PROTOCOL R11): the control plane assigns votes
-// automatically until operators decide who votes.
+// Scenarios for clusters that grow from one Raft voter (PROTOCOL R11). The control plane chooses
+// the voters automatically until an operator changes them.
 
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";

@@ -1,6 +1,6 @@
-// The table "What fails" of docs/operations/multi-region.md, cell by cell: each script lets
-// something fail and checks what some cells of that row say. test/docs/regions-table.test.ts
-// compares the words.
+// Tests the table "What fails" in docs/operations/multi-region.md. Each scenario injects one row's
+// failure and checks the documented outcomes. test/docs/regions-table.test.ts keeps the texts
+// equal.
 
 import type { DataRequest } from "../../../src/model/data-request.js";
 import type { SimNode } from "../../world/sim/sim-node.js";

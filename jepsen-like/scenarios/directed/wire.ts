@@ -1,4 +1,4 @@
-// Controls the messages between nodes for a directed scenario: rules pass, drop or hold them by
+// Controls the messages between nodes for a scripted scenario: rules pass, drop or hold them by
 // their content.
 
 import type { LeaseMessage } from "../../../src/control/lease/message.js";

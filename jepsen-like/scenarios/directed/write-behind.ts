@@ -1,5 +1,5 @@
-// Scripts of writes that the origin gets later (PROTOCOL §14): workers, nodes and transactions die
-// or are late, and in the end the table has every acknowledged write, and the cache what it has.
+// Scenarios for write-behind (PROTOCOL §14). Workers, nodes and transactions fail or are delayed.
+// In the end, the database must have every acknowledged write, and the cache must agree with it.
 
 import { fromUtf8, utf8 } from "../../../src/base/bytes.js";
 import { after } from "../../../src/base/time.js";

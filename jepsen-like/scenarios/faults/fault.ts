@@ -1,4 +1,4 @@
-// The interface of every fault of the swarm, and the choice of its victims.
+// The interface of a randomly injected fault, and the selection of the nodes that it targets.
 
 import type { Random } from "../../../src/base/random.js";
 import type { SimCluster } from "../../world/sim/sim-cluster.js";

@@ -1,5 +1,5 @@
-// Planned hand-overs, and faults that hit the nodes involved: soon after the beginning, or exactly
-// in one of the phases.
+// Starts planned changes of primary (handovers), and injects faults into the nodes involved, either
+// shortly after the start or in a specific phase.
 
 import { instant } from "../../../src/base/time.js";
 import type { HandOverRecord } from "../../../src/control/state/operation.js";

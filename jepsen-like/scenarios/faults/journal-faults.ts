@@ -1,5 +1,5 @@
-// Faults that concern the journal: power cuts, full, failing, slow and rotten disks, and changes of
-// the journal's mode.
+// Faults for the write-ahead log: power loss, full, failing, slow and corrupt disks, and changes of
+// its sync mode.
 
 import { instant } from "../../../src/base/time.js";
 import { journalModes } from "../../../src/model/settings.js";

@@ -1,4 +1,5 @@
-// Nemeses that only change the load: a hot key, memory pressure, and policies that flip under both.
+// Faults that only change the workload: a hot key, memory pressure, and namespace policy changes
+// during both.
 
 import type { Begun, FaultContext } from "./fault.js";
 

@@ -1,4 +1,5 @@
-// Faults of whole regions: cut off in one or both directions, slow, or gone with all they have.
+// Faults of whole regions: one-way and two-way partitions, high latency, and permanent loss with
+// all data.
 
 import { instant } from "../../../src/base/time.js";
 import type { CutMode } from "../../world/sim/sim-network.js";

@@ -1,5 +1,5 @@
-// Operators that move data during everything else: single moves, drained nodes that are taken back,
-// rebalances, and cancellations half-way.
+// Resharding during other faults: replica moves, draining and reactivating nodes, rebalancing, and
+// cancelling these midway.
 
 import type { Random } from "../../../src/base/random.js";
 import { instant } from "../../../src/base/time.js";

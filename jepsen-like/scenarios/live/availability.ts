@@ -1,4 +1,5 @@
-// How long shards were not served, computed from the clients' history for each nemesis.
+// How long shards were not served, computed from the clients' history for each injected fault
+// (nemesis).
 
 import type { Operation } from "../../history.js";
 

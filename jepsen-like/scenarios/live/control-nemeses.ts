@@ -1,5 +1,5 @@
-// Nemeses that use the control plane: planned hand-overs, alone and with a fault of the node in the
-// middle of them.
+// Faults (nemeses) for real clusters that use the admin API: planned changes of primary, with and
+// without a node failure midway.
 
 import { setTimeout as delay } from "node:timers/promises";
 import type { LiveNode } from "../../world/live/live-node.js";

@@ -1,4 +1,5 @@
-// Nemeses of a node's disk: full while the node runs, damaged while it does not.
+// Disk faults (nemeses) for real clusters: the disk fills up while a node runs, or is corrupted
+// while it is stopped.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { demand } from "../../invariants/violation.js";

@@ -1,4 +1,5 @@
-// Nemeses of links: partitions of every shape, and links that hang, crawl or only answer.
+// Network faults (nemeses) for real clusters: partitions of every shape, and links that hang, are
+// slow, or can be opened in only one direction.
 
 import type { LinkShape } from "../../world/live/link-proxy.js";
 import type { LiveNode } from "../../world/live/live-node.js";

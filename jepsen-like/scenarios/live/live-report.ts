@@ -1,4 +1,4 @@
-// The results of a live run, for the command line and for the report page.
+// The results of a fault test against real processes, for the command line and for the report page.
 
 import type { RunEvent } from "../../run-events.js";
 import type { Availability } from "./availability.js";

@@ -1,5 +1,6 @@
-// One run in the live world: boot, clients and probes under one nemesis after the other, final
-// reads. Each nemesis is undone and the cluster whole again before the next.
+// One fault test against real processes: starts the cluster, runs clients under a series of faults
+// (nemeses), and ends with final reads. Each fault is undone, and the cluster recovers, before the
+// next.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { Random } from "../../../src/base/random.js";

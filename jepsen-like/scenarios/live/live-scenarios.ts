@@ -1,5 +1,5 @@
-// All nemeses of the live world, and those of each scenario: one at a time, in an order that the
-// seed shuffles every round.
+// Lists all faults (nemeses) for tests against real processes, and those that each scenario uses.
+// They run one at a time, in an order that the seed shuffles every round.
 
 import type { Scenario } from "../scenarios.js";
 import { workloadNamespaces } from "../workload.js";

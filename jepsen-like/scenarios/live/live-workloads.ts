@@ -1,5 +1,6 @@
-// The workloads of the live world: those of the swarm, with new keys every few seconds so that no
-// key's history grows too long to judge; and one steady client for every shard.
+// The workloads for tests against real processes: the simulator's mixed workload, with new keys
+// every few seconds so that no key's history grows too long to check, and one steady client per
+// shard.
 
 import { utf8 } from "../../../src/base/bytes.js";
 import type { Random } from "../../../src/base/random.js";

@@ -1,4 +1,5 @@
-// Nemeses that only change the load: hard requests of clients, and policies that flip under them.
+// Faults (nemeses) for real clusters that only change the workload: demanding client requests, and
+// namespace policy changes while they run.
 
 import { setTimeout as delay } from "node:timers/promises";
 import type { Nemesis, NemesisContext, Outcome } from "./nemesis.js";

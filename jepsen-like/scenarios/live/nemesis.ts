@@ -1,5 +1,5 @@
-// The interface of a nemesis of the live world: a change of a real cluster from outside, with an
-// outcome that says whether it took effect.
+// The interface of a nemesis: a fault that is injected into a real cluster from outside, and
+// reports whether it took effect.
 
 import type { Random } from "../../../src/base/random.js";
 import type { LiveCluster } from "../../world/live/live-cluster.js";

@@ -1,5 +1,5 @@
-// Nemeses of processes: killed, asked to leave, stopped, woken, and restarted, also with an empty
-// disk.
+// Process faults (nemeses) for real clusters: kill, graceful shutdown, pause and resume, and
+// restart, also with an empty disk.
 
 import type { LiveNode } from "../../world/live/live-node.js";
 import {

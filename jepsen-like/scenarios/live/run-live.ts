@@ -1,5 +1,5 @@
-// Runs a scenario in the live world and judges it by the same checkers as in the simulated world,
-// from the history of real clients and the cluster's own reports.
+// Runs a scenario against real processes, and applies the simulator's checkers to the clients'
+// history and the cluster's own reports.
 
 import { writeFileSync } from "node:fs";
 import { utf8 } from "../../../src/base/bytes.js";

@@ -1,5 +1,5 @@
-// One directed link of the live world: a TCP proxy on loopback between the node that opens
-// connections and their target. Its treatment of the bytes can change at any moment.
+// A TCP proxy on loopback for the connections from one real node to another. Tests inject network
+// faults by changing how it forwards bytes, at any moment.
 
 import { once } from "node:events";
 import { connect, createServer, type Server, type Socket } from "node:net";

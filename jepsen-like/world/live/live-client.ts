@@ -1,5 +1,5 @@
-// A client of real nodes: one operation after the other, each retried under one identity until it
-// ends or its deadline passes, and written into the history. Like the simulated client.
+// A test client for real nodes. It runs one operation at a time, retries it with the same request
+// ID until it completes or times out, and records it in the history.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { utf8 } from "../../../src/base/bytes.js";

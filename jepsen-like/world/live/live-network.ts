@@ -1,5 +1,5 @@
-// The network of the live world: a proxy for every directed link between two nodes, and one from
-// clients to every node.
+// The network of a test against real processes: a proxy for every directed link between two nodes,
+// and one from clients to every node.
 
 import { LinkProxy, type LinkShape } from "./link-proxy.js";
 import type { ReservedPorts } from "./reserved-ports.js";

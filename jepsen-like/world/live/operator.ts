@@ -1,5 +1,5 @@
-// The suite as an operator: reads and changes the cluster through its admin API, without proxies,
-// so that its own faults do not affect what it learns.
+// The test suite's admin client: reads and changes the cluster through its admin API, without
+// proxies, so that its own faults do not affect what it learns.
 
 import type { cache } from "../../../src/gen/messages.js";
 import { adminServiceDefinition as admin } from "../../../src/gen/services.js";

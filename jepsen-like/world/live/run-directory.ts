@@ -1,5 +1,6 @@
-// The directory of a live run: data of all nodes, a copy of the compiled tree that they run, and a
-// note of every process started there. The next run ends whatever a killed run left behind.
+// The directory of a test against real processes: data of all nodes, a copy of the compiled tree
+// that they run, and a note of every process started there. The next run stops the processes that a
+// killed run left behind.
 
 import { spawnSync } from "node:child_process";
 import {

@@ -1,6 +1,6 @@
-// A client as in applications: the SDK with its one stream per node, its routing and retries, and
-// several operations at once. Its history is judged with all others, so no operation may take
-// effect twice or be called refused if it was not; and none may outlive its deadline.
+// A test client that uses the real SDK, with its routing, retries and concurrent operations. Its
+// history is checked with all others: no operation may take effect twice, take effect although
+// reported as rejected, or outlive its deadline.
 
 import { setTimeout as delay } from "node:timers/promises";
 import type { Random } from "../../../src/base/random.js";

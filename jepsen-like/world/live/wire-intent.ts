@@ -1,4 +1,5 @@
-// Turns a client's intent into a call of CacheService, and the answer into the terms of a history.
+// Translates a test client's operation into a gRPC call of CacheService, and the response into a
+// history entry.
 
 import { randomUUID } from "node:crypto";
 import { fromUtf8, utf8 } from "../../../src/base/bytes.js";

@@ -1,4 +1,4 @@
-// Takes the short cut for plain gets and sets, as the doors of a real node do.
+// Sends simulated gets and sets through the fast path, as the listeners of a real node do.
 
 import { viewOf } from "../../../src/base/byte-ranges.js";
 import { concatBytes, utf8 } from "../../../src/base/bytes.js";

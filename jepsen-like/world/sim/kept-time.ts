@@ -1,5 +1,5 @@
-// Whether a machine can tell how old its kept copies are. The world decides that by the machine's
-// wall clock, so that no checker depends on what the node concludes.
+// Determines whether a restarted node's wall clock lets it know the age of its shutdown checkpoint.
+// The simulator decides this itself, so that no checker depends on the node's own conclusion.
 
 import type { NodeDriver } from "../../../src/driver/node.js";
 import type { Checkpoints } from "../../../src/ports/checkpoints.js";

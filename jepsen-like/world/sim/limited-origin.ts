@@ -1,5 +1,5 @@
-// The database behind a namespace: counts the loads that run there, and checks that there are never
-// more than twice its budget (I27).
+// A simulated backing database that counts concurrent loads, and checks that they never exceed
+// twice the configured limit (invariant I27).
 
 import { demand } from "../../invariants/violation.js";
 import type { Scheduler } from "./scheduler.js";

@@ -1,5 +1,5 @@
 // Streams of invalidations between simulated clients and nodes: the node's own handler at one end,
-// the SDK's near cache at the other, and a connection that can be late, stand still and break.
+// the SDK's near cache at the other, and a connection that can be delayed, stall or break.
 
 import { EventEmitter } from "node:events";
 import { openGuard } from "../../../src/api/admission/guard.js";

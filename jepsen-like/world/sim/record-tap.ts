@@ -1,5 +1,6 @@
-// Watches the calls of cache engines on every copy: the records that they apply, with their
-// sequences, and the shards that they drop. The engines themselves are unchanged.
+// Observes the cache engine of every simulated replica for the checkers: the records that it
+// applies, with their sequence numbers, and the shards that it drops. The engine's behavior is
+// unchanged.
 
 import { Writer } from "../../../src/base/binary.js";
 import { hash32 } from "../../../src/base/hash.js";

@@ -1,5 +1,5 @@
-// Collects the data for a page about a run, besides its history: faults, epochs, and serving nodes.
-// It only observes, so a recorded run is the same run.
+// Collects the data for a run's HTML report, besides its history: faults, epochs, and serving
+// nodes. It only observes, so recording does not change the run.
 
 import type { ControlState } from "../../../src/control/state/control-state.js";
 import { History } from "../../history.js";

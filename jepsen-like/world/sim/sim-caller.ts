@@ -1,5 +1,6 @@
-// An application that calls getOrLoad: it asks the cache, waits, loads when it may, and gives up
-// when its time is over. If no node answers, it loads at the pace that it was told before.
+// A simulated application that calls `getOrLoad`: it reads the cache, waits, loads when permitted,
+// and gives up at its timeout. If no node responds, it loads at the fallback rate that the cluster
+// gave it earlier.
 
 import { utf8 } from "../../../src/base/bytes.js";
 import type { Random } from "../../../src/base/random.js";

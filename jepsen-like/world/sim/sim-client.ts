@@ -1,5 +1,5 @@
-// A simulated client: one operation after the other, each retried under one identity until it ends
-// or its deadline passes, and written into the history with true times.
+// A simulated client. It runs one operation at a time, retries it with the same request ID until it
+// completes or times out, and records it in the history.
 
 import { fromUtf8, utf8 } from "../../../src/base/bytes.js";
 import type { Random } from "../../../src/base/random.js";

@@ -1,6 +1,7 @@
 // A simulated database: rows, a log, snapshots and replication slots, with the traits of PostgreSQL
-// that matter to a cache. A commit stands in the log before readers see it, a replica lags behind,
-// a table can be replaced without a word about its rows, and a restored backup lacks the end.
+// that matter to a cache. A commit is in the log before readers see it, a replica lags behind, a
+// table can be replaced without logging row changes, and a restored backup lacks the latest
+// commits.
 
 import type { LogPosition, Snapshot } from "../../../src/changes/log-position.js";
 import type { Scheduler } from "./scheduler.js";

@@ -1,5 +1,6 @@
 // A simulated disk and the log store on it. Synced data survives every process; unsynced data is
-// lost or survives, as the seed decides. It may be slow, hang, be full, tear a write, and rot.
+// lost or survives, as the seed decides. It may be slow, hang, be full, tear a write, and corrupt
+// data.
 
 import { utf8 } from "../../../src/base/bytes.js";
 import { hash32 } from "../../../src/base/hash.js";

@@ -1,5 +1,5 @@
-// A simulated client that helps with hot keys as the SDK does, with the SDK's own parts: it reads
-// one key again and again and accepts answers that are up to a second old.
+// A simulated client that runs the SDK's hot key offloading. It reads one key repeatedly, and
+// accepts values that are up to a second old.
 
 import { getResponse } from "../../../src/api/grpc/reply-translation.js";
 import { fromUtf8, utf8 } from "../../../src/base/bytes.js";

@@ -1,4 +1,4 @@
-// Seeded identities: unique within a run, and the same in every run of a seed.
+// Generates IDs from the seed: unique within a run, and the same in every run of a seed.
 
 import type { Random } from "../../../src/base/random.js";
 import type { Identity } from "../../../src/ports/identity.js";

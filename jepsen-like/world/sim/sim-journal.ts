@@ -1,5 +1,6 @@
-// The journal files of a simulated disk. Appended bytes survive a process, and synced ones a power
-// cut, which may tear the rest or fill it with zeros. The disk may be slow, full or failing.
+// The write-ahead log files of a simulated disk. Appended bytes survive a process, and synced ones
+// a power cut, which may tear the rest or fill it with zeros. The disk may be slow, full or
+// failing.
 
 import { crc32 } from "node:zlib";
 import { concatBytes } from "../../../src/base/bytes.js";

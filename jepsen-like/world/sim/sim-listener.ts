@@ -1,5 +1,5 @@
 // The connection of simulated clients to nodes: a request and a reply over a link that may be cut,
-// to a process that may stand still or die meanwhile.
+// to a process that may pause or crash meanwhile.
 
 import type { Random } from "../../../src/base/random.js";
 import { after, type Instant } from "../../../src/base/time.js";

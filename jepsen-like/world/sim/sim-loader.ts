@@ -1,5 +1,5 @@
-// A simulated caller of `getOrLoad`: asks for a key, loads it if it gets the lease, and fills it,
-// sometimes far too late or never. Sometimes it changes a row and invalidates its values.
+// A simulated caller of `getOrLoad`: asks for a key, loads it if it gets the lease, and stores the
+// value, sometimes far too late or never. Sometimes it changes a row and invalidates its values.
 
 import { fromUtf8, utf8 } from "../../../src/base/bytes.js";
 import type { Random } from "../../../src/base/random.js";

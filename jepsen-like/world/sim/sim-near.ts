@@ -1,5 +1,5 @@
 // A simulated client with the SDK's own near cache: it reads a few keys repeatedly, from the near
-// cache if possible and otherwise from the cluster, and notes every near answer.
+// cache if possible and otherwise from the cluster, and records every near cache hit.
 
 import { getResponse } from "../../../src/api/grpc/reply-translation.js";
 import { fromUtf8, utf8 } from "../../../src/base/bytes.js";

@@ -1,5 +1,5 @@
-// The simulated network between nodes: one state for each directed link, in order within a lane,
-// and everything that PeerTransport allows to go wrong.
+// The simulated network between nodes. Each direction of a link has its own state, messages of one
+// priority class (lane) stay in order, and every fault that `PeerTransport` permits can occur.
 
 import type { Random } from "../../../src/base/random.js";
 import { firstReleaseVersions } from "../../../src/compat/first-release.js";

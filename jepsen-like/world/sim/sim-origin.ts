@@ -1,5 +1,5 @@
-// A simulated worker of an origin: the cores of the real one, between a simulated database and the
-// nodes. It may die at any moment.
+// A simulated change data capture worker: the real worker's state machines, between a simulated
+// database and the nodes. It may crash at any moment.
 
 import { utf8 } from "../../../src/base/bytes.js";
 import type { Random } from "../../../src/base/random.js";

@@ -1,4 +1,4 @@
-// Regions of the simulated world: which node stands where, and how far messages travel.
+// Simulated regions: which node is in which region, and the latency between them.
 
 import type { SettingsChange } from "../../../src/model/cluster-settings.js";
 

@@ -1,5 +1,6 @@
-// A simulated table that only the cache writes, later, with the fence beside it: a twin of
-// src/origin/sources/fence.ts. A transaction takes time, and its sender may be dead by then.
+// A simulated database table for write-behind, which rejects outdated batches as
+// src/origin/sources/fence.ts does. A transaction takes time, and may commit after its sender has
+// crashed.
 
 import { fromUtf8, toHex } from "../../../src/base/bytes.js";
 import type { Flushed, FlushPart } from "../../../src/model/flush.js";

@@ -1,5 +1,5 @@
 // Timers of one simulated process: they fire slightly late, as real ones do, wait while the process
-// stands still, and die with it.
+// is paused, and die with it.
 
 import type { Random } from "../../../src/base/random.js";
 import type { Duration } from "../../../src/base/time.js";

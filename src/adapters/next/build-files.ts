@@ -60,7 +60,7 @@ export class BuildFiles {
       const options = { fs, serverDistDir: this.#folder, flushToDisk: false, revalidatedTags: [] };
       return new loaded.default(options);
     }
-    const text = `pages from \`next build\` are rendered again: cannot load ${fileCacheModule}`;
+    const text = `cannot load ${fileCacheModule}, so prerendered pages will be rendered again`;
     process.emitWarning(text, "HoldfastWarning");
     return null;
   }

@@ -1,6 +1,6 @@
-// Serves prerendered pages from disk until they are invalidated or replaced. Invalidations are
-// checked against one load stamp (a shard sequence number) per build, stored by the first process
-// that reaches the cluster: the build itself, or else the first instance.
+// Serves prerendered Next.js pages from disk until they are invalidated or replaced. To detect
+// invalidations, each build records a shard's sequence number (its load stamp): any later
+// invalidation applies to its pages. The first process that reaches the cluster records it.
 
 import { BuildFiles } from "./build-files.js";
 import { clock, guardedTags, type NextItems, type ServableItem } from "./next-items.js";

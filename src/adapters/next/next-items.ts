@@ -1,6 +1,6 @@
 // Reads, writes and revalidates the cache entries of both Next.js handlers. Reads and writes never
 // reject: on failure, Next.js renders instead. Entries of earlier releases have different keys and
-// no load stamp, and are never read.
+// no record of when their render began, and are never read.
 
 import { anyValue } from "../any-value.js";
 import { type CacheSource, ItemSource, isAway } from "../item-source.js";

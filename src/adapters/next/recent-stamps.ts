@@ -1,7 +1,7 @@
-// Remembers this process's recent load stamps (shard sequence numbers), to detect invalidations
-// during renders that Next.js starts without a read: nested `unstable_cache`, "use cache" with root
-// params, and on-demand revalidation. Tag invalidations reach all shards, so an earlier stamp of
-// any slot works.
+// Remembers the shard sequence numbers (load stamps) of this process's recent reads. A write needs
+// one to detect invalidations during its render, but Next.js starts some renders without a read:
+// nested `unstable_cache`, "use cache" with root params, and on-demand revalidation. Tag
+// invalidations reach all shards, so an earlier stamp of any slot works.
 
 /** A load stamp of the slot of `prefix`, and the time by which it was taken. */
 export type TakenStamp = { readonly prefix: string; readonly stamp: number; readonly at: number };

@@ -1,5 +1,5 @@
-// Matches a "use cache" write to the read that preceded it. One handler serves all requests, and a
-// write carries only the start time of its render.
+// Matches a Next.js "use cache" write to the read that preceded it. One handler serves all
+// requests, and a write carries only the start time of its render.
 
 import type { RenderStart } from "./next-items.js";
 

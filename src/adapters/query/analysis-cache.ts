@@ -1,5 +1,5 @@
-// Remembers the analysis of each statement until the schema or the session changes, and limits how
-// often the database is asked for a new one.
+// Caches the analysis of each SQL statement (which tables and rows it reads) until the schema or
+// the session changes, and limits how often the database is asked for a new analysis.
 
 import type { QueryBoard } from "../../sdk/query-board.js";
 import type { Ask, SessionFacts } from "./database-session.js";
@@ -38,7 +38,7 @@ export class AnalysisCache {
     if (entry.result !== undefined && isCurrent && !isDue) return entry.result;
     // Half of the budget is reserved for statements that have been seen before.
     if (!this.#takeToken(entry.result === undefined ? burst / 2 : 0)) {
-      const reason = "too many distinct statements are new; pass values as parameters";
+      const reason = "too many new SQL statements to analyze; pass values as parameters";
       entry.result ??= reason;
       return reason;
     }

@@ -95,8 +95,11 @@ export class DatabaseSession {
     const now = performance.now();
     if (now >= this.#nextAt) this.#asking ??= this.#refresh(now);
     const facts = this.#factsAt(now);
-    if (facts !== undefined || this.#asking === undefined) return facts ?? "the session is unknown";
-    return this.#asking.then(() => this.#factsAt(performance.now()) ?? "the session is unknown");
+    if (facts !== undefined || this.#asking === undefined)
+      return facts ?? "the database session's settings are not known yet";
+    return this.#asking.then(
+      () => this.#factsAt(performance.now()) ?? "the database session's settings are not known yet",
+    );
   }
 
   /** Disables caching: one connection's settings have changed, and any caller may get it next. */
@@ -109,7 +112,7 @@ export class DatabaseSession {
     for (const name of names) {
       this.#called.add(name);
       if (this.#setters.includes(name)) {
-        this.spoil(`connections may differ since ${name}() has changed a setting`);
+        this.spoil(`settings of pooled connections may differ after a call to ${name}()`);
       }
     }
   }

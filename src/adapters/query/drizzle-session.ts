@@ -59,7 +59,7 @@ export class CachedSession {
 
   /** The session may be a single connection, with settings, locks or a transaction of its own. */
   pin(): string {
-    this.#pinned = "its connection may be pinned: give Drizzle a pool";
+    this.#pinned = "it may run on a dedicated connection with its own state; give Drizzle a pool";
     return this.#pinned;
   }
 

@@ -149,7 +149,9 @@ export class QueryCache {
     this.noteCalls(unknownCalls);
     if (!mayChangeSettings || !changesSettings(statement, isInTransaction)) return;
     const text = statement.trim().slice(0, 60);
-    this.#session.spoil(`connections may differ since "${text}"; use SET LOCAL in a transaction`);
+    this.#session.spoil(
+      `settings of pooled connections may differ after "${text}"; use SET LOCAL in a transaction`,
+    );
   }
 
   /** Call it, too, for each statement whose connection returns to the pool right after it. */
@@ -190,7 +192,8 @@ export class QueryCache {
     const bypass = query.bypass ?? (query.reads ? undefined : classify(query.name).bypass);
     if (bypass !== undefined) return this.warn(bypass);
     // `grace` asks for a fallback during outages, however rarely the statement hits.
-    if (record.hitsRarely(begunAt) && options.grace === undefined) return "it rarely hits";
+    if (record.hitsRarely(begunAt) && options.grace === undefined)
+      return "its hit ratio is too low";
     return this.#unkeepable.get(query.name);
   }
 

@@ -87,7 +87,7 @@ function obstacleOf(values: readonly unknown[], given: Circumstances): string | 
     return "it runs on the primary database, but the origin worker follows a standby";
   }
   const moment = values.flat().find(isMoment);
-  if (moment !== undefined) return `it compares with "${moment}"`;
+  if (moment !== undefined) return `it has the time-dependent parameter "${moment}"`;
   const obstacle = analysis.bypass ?? obstacleInCalls(analysis.calls, scope, "it");
   if (obstacle !== undefined || options.tables !== undefined) return obstacle;
   return analysis.gap && `${analysis.gap}: name its tables, for example { tables: ["users"] }`;
@@ -102,7 +102,7 @@ function obstacleInCalls(
   const changing = changingOf(calls);
   if (changing !== undefined) return `${caller} calls ${changing}`;
   if (scope !== undefined || !calls.includes("current_setting")) return undefined;
-  return `${caller} reads a setting; set the option scope, for example to the tenant`;
+  return `${caller} reads a session setting; set the option scope, for example to the tenant`;
 }
 
 /** Collects a query's tables, those behind its views, and those that policies read. */

@@ -1,5 +1,6 @@
-// Chooses the invalidation tags of a result: those of the rows that it selects, where the worker
-// tracks the column, and otherwise that of the table.
+// Chooses the invalidation tags of a cached query result. If the query filters on a column that the
+// change data capture worker tracks, it gets tags for those rows, and otherwise for the whole
+// table.
 
 import {
   columnTag,

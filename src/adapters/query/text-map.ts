@@ -1,5 +1,5 @@
-// A bounded map for what is remembered about SQL statements, of which an application may produce
-// any number, of any length.
+// A size-limited map keyed by SQL text, since an application may produce any number of statements,
+// of any length.
 
 const entriesMax = 2000;
 const charactersMax = 4_000_000;

@@ -1,4 +1,4 @@
-// Reads what the CDC worker publishes for a database: its heartbeat, the board of tracked tables,
+// Reads what the CDC worker publishes for a database: its heartbeat, the list of tracked tables,
 // and the WAL position up to which it has invalidated.
 
 import { CacheError, json } from "../../sdk/index.js";

@@ -59,7 +59,7 @@ const tellings: Readonly<Record<HistoryKind, Telling>> = {
   ],
   restore: [
     "failure",
-    (row, shards) => `${shards} reopened from the journal of ${row.to}${because(row)}.`,
+    (row, shards) => `${shards} recovered from the journal on ${row.to}${because(row)}.`,
   ],
   "durable-loss": ["failure", (row, shards) => `${shards} reopened empty${because(row)}.`],
   "recovery-wait": ["cluster", ({ reason }) => `Namespace ${reason}.`],
@@ -94,8 +94,8 @@ const tellings: Readonly<Record<HistoryKind, Telling>> = {
     "failure",
     ({ from, to, reason }) =>
       to === ""
-        ? `Writes survive the loss of a region again, with ${from.replaceAll(",", ", ")}.`
-        : `In-sync writes continue without ${to.replaceAll(",", ", ")}: ${reason}.`,
+        ? `Writes survive the loss of a region again (caught up: ${from.replaceAll(",", ", ")}).`
+        : `In-sync writes no longer wait for ${to.replaceAll(",", ", ")}: ${reason}.`,
   ],
   leader: ["cluster", ({ to }) => `${to || "A node"} became the Raft leader.`],
   voters: ["cluster", ({ to }) => `The Raft voters are now ${to.replaceAll(",", ", ")}.`],

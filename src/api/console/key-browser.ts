@@ -100,7 +100,13 @@ export class KeyBrowser {
     invalidations.invalidate({ namespace, keys, tags, ...options }, (result) => {
       if (!result.ok) respond(result.error);
       else if (result.receipt.complete) respond(undefined);
-      else respond(new CacheError("INDETERMINATE", "some shards did not confirm; try again"));
+      else
+        respond(
+          new CacheError(
+            "INDETERMINATE",
+            "some shards did not confirm the invalidation; try again",
+          ),
+        );
     });
   }
 

@@ -1,4 +1,5 @@
-// What the user of a console page may see and do.
+// Derives from a console user's roles which namespaces the user may see, and which actions are
+// allowed.
 
 import type { AccessGuard, Caller } from "../admission/guard.js";
 

@@ -182,10 +182,10 @@ export function lossViews({ losses, history }: ControlState): LossView[] {
 }
 
 const durableTexts = {
-  closed: "No replica survived. Caches started empty; durable namespaces closed for recovery.",
+  closed: "No replica survived. Caches started empty; durable namespaces awaited recovery.",
   exact: "Durable namespaces were recovered without loss; other namespaces started empty.",
   lossy: "Durable namespaces may lack recent writes, and deleted items may be back.",
-  lost: "No node had the durable namespaces, so they reopened empty.",
+  lost: "No node had the data of the durable namespaces, so they restarted empty.",
 };
 
 function lossText({ clean, lostCount, from, keptThrough, staleIn, durable }: LossRecord): string {

@@ -1,5 +1,5 @@
-// Translates gRPC rate limit and lock requests to atomic operations (steps) on a shard, and their
-// results back.
+// Translates gRPC rate limit and lock requests to atomic operations on a shard, and their results
+// back.
 
 import type { cache } from "../../gen/messages.js";
 import { CacheError } from "../../model/cache-error.js";

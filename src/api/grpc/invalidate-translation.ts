@@ -102,7 +102,7 @@ export function traceHandler(context: CallContext, receipts: Pick<Receipts, "tra
     ({ id }, deadline, reply) => {
       receipts.trace(id, deadline, (trace) => {
         if (trace === "silent") {
-          const text = `the node that holds receipt ${JSON.stringify(id)} did not respond`;
+          const text = `the node with invalidation receipt ${JSON.stringify(id)} did not respond`;
           reply.fail(refusal(text, "DEADLINE_EXCEEDED"));
         } else if (trace !== undefined) reply.ok(traceResponse(trace));
         else

@@ -1,5 +1,5 @@
 // gRPC handlers of OriginService: the task streams of origin workers, and the operator methods that
-// list workers, inspect items and settle failed writes.
+// list workers, inspect items and retry or discard rejected write-behind changes.
 
 import type { ServerDuplexStream, UntypedServiceImplementation } from "@grpc/grpc-js";
 import type { Random } from "../../base/random.js";

@@ -1,5 +1,5 @@
-// Builds the fields common to all shard responses: the map version and the fence (shard, epoch and
-// sequence).
+// Builds the fields common to all data responses: the shard map version, and the "fence", which
+// names the shard, its primary's epoch and the replication sequence number.
 
 import type { cache } from "../../gen/messages.js";
 import type { ReplyFence } from "../../model/data-request.js";

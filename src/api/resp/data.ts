@@ -240,7 +240,8 @@ export class Data {
     if (isLate && !how.isRead) {
       return Promise.resolve(
         errorReply(
-          "TRYAGAIN import write rejected: the namespace is not following a source server",
+          "TRYAGAIN import write rejected: the namespace is not being copied from a source " +
+            "server",
         ),
       );
     }

@@ -112,7 +112,9 @@ export class Databases {
     const { namespaces, clusterVersion: present } = this.#options.node.state;
     const record = namespaces.get(name);
     if (record === undefined) {
-      return Promise.resolve(new CacheError("UNKNOWN_NAMESPACE", `no namespace "${name}"`));
+      return Promise.resolve(
+        new CacheError("UNKNOWN_NAMESPACE", `namespace "${name}" does not exist`),
+      );
     }
     const config = { ...record.config, ...changes };
     if (isDeepStrictEqual(config, record.config)) return Promise.resolve(undefined);

@@ -106,7 +106,10 @@ export class Keyspace {
     if (!hasTypes) return page;
     if (kind === undefined && answer.isOfType === true) {
       // The source server of an import does not return types.
-      return new CacheError("INVALID_ARGUMENT", "WITHTYPE is unavailable before the cutover");
+      return new CacheError(
+        "INVALID_ARGUMENT",
+        "WITHTYPE is unavailable until the import's cutover",
+      );
     }
     return { ...page, kinds: entries.map(({ head }) => kind ?? kindOf(head)) };
   }

@@ -1,5 +1,6 @@
-// Results that are usually available at once. A request that this node can serve completes within
-// its call, so a pipeline needs no promises and its replies share one socket write.
+// Helpers for results that may be synchronous or asynchronous. A request that this node can serve
+// completes within its call, so a pipeline needs no promises and its replies share one socket
+// write.
 
 export type MaybeAsync<T> = T | Promise<T>;
 

@@ -1,5 +1,5 @@
-// What every command needs to know of its namespace, computed once for each state of the cluster.
-// Hot path: bench:mix.
+// Caches the namespace properties that every Redis command looks up, until the cluster state
+// changes. Hot path: bench:mix.
 
 import { type ControlState, readModeOf } from "../../control/state/control-state.js";
 import type { ClusterVersion } from "../../model/cluster-version.js";

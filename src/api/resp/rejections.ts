@@ -1,4 +1,5 @@
-// Counts and logs the rejections that Redis would not have made (model/redis-rejections.ts).
+// Counts and logs requests that Holdfast rejects although Redis would have served them, such as
+// cross-slot commands (model/redis-rejections.ts).
 
 import type { ErrorCode } from "../../model/cache-error.js";
 import type { RejectionReason } from "../../model/redis-rejections.js";

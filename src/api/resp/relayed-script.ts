@@ -1,6 +1,6 @@
-// Instruments Lua scripts that an import relays to the source server. The source does not report
-// what a script did, but the cluster must deliver its messages, and must know before the cutover
-// whether it could run the script itself.
+// Instruments Lua scripts that are forwarded to the source Redis during a live migration, to record
+// the commands that they call. The cluster must deliver the messages that they publish, and must
+// know before the cutover whether it could run them itself.
 
 import { createHash } from "node:crypto";
 import { concatBytes, emptyBytes, utf8 } from "../../base/bytes.js";

@@ -1,6 +1,6 @@
-// Lets a connection start its next script or transaction before the previous one has a reply. Their
-// steps share a queue, which keeps them in order (service/ordered-requests.ts). That is possible
-// for requests that know all their steps at the start; any other waits for the earlier replies.
+// Pipelines scripts and transactions: a connection may start the next before the previous one has a
+// reply. A shared queue keeps their per-slot operations in order (service/ordered-requests.ts). A
+// request whose operations are not all known in advance waits for the earlier replies instead.
 
 import { keysOf } from "../../redis/commands/command.js";
 import type { Args } from "../../redis/types/args.js";

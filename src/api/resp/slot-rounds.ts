@@ -1,5 +1,5 @@
-// Runs the steps of a request on many slots in rounds, and serves other clients in between. The
-// steps of one round run concurrently.
+// Runs a request that spans many hash slots in rounds, and serves other clients in between. Each
+// round runs the operations of several slots concurrently.
 
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { allOf, type MaybeAsync } from "./maybe-async.js";

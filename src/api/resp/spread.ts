@@ -1,5 +1,5 @@
-// Splits multi-key commands such as MGET and DEL into one share per slot, and merges the replies of
-// the shares.
+// Splits multi-key commands such as MGET and DEL into one part per slot, and merges the replies of
+// the parts.
 
 import { emptyBytes, fromUtf8 } from "../../base/bytes.js";
 import type { Slot } from "../../model/ids.js";

@@ -1,5 +1,5 @@
-// Computes how far a write or a lowered limit puts a namespace over budget, and selects the items
-// to evict. They are removed only when the eviction records are applied.
+// Computes how far a write or a lowered limit puts a namespace over its memory limit, and selects
+// the items to evict. They are removed only when the eviction records are applied.
 
 import type { ShardTime } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";

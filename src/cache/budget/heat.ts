@@ -1,5 +1,6 @@
-// Estimates how many bytes of each namespace and shard were read recently. Items have no time of
-// last use, so one is kept for a sample in which large items are likelier. Hot path: bench:mix.
+// Estimates the working set of each namespace and shard: how many of its bytes were read recently.
+// Items store no access time, so it is tracked for a sample of them, weighted by size.
+// Hot path: bench:mix.
 
 /** The number of items in the sample of a full node. */
 const sampleSize = 1024;

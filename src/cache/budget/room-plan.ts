@@ -1,5 +1,5 @@
-// Divides a node's free memory among the primaries of its replicas, or decides which of them must
-// evict. A pure function of what they have reported (PROTOCOL §C2).
+// Divides a node's free memory among the primaries of the shards that it hosts, or decides which of
+// them must evict. A pure function of the memory usage that they have reported (PROTOCOL §C2).
 
 import type { NodeId, ShardId } from "../../model/ids.js";
 import {

@@ -1,5 +1,5 @@
-// Pools a namespace's budget across the primary shards of one node. A shard may exceed its own
-// share, so that large items fit and idle shards waste no memory.
+// Pools a namespace's memory budget across the primary shards of one node. A shard may exceed its
+// own share, so that large items fit and idle shards waste no memory.
 
 import type { NamespaceId } from "../../model/ids.js";
 import type { StoredConfig } from "../../model/namespace-config.js";

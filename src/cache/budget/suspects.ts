@@ -1,4 +1,5 @@
-// Tracks which namespaces of a shard may be over budget, so that a turn need not check them all.
+// Tracks which namespaces of a shard may exceed their memory limit, so that eviction need not check
+// them all.
 
 import type { Namespace } from "../namespace.js";
 import type { NamespaceTable } from "../namespace-table.js";

@@ -1,5 +1,6 @@
-// The default, adaptive eviction policy. In a small cache the shadow caches track every key, and
-// all algorithms vote. A larger cache uses the algorithm that does best on a sample of keys.
+// The default, adaptive eviction policy. It simulates several algorithms, such as LRU and ARC, on
+// keys without values (shadow caches). A small cache simulates every key and lets all algorithms
+// vote on each eviction; a larger one uses the algorithm that does best on a sample.
 // Hot path: bench:hit-ratio.
 
 import { assert } from "../../base/assert.js";

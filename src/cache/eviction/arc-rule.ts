@@ -1,6 +1,6 @@
-// ARC: one list for items requested once and one for items requested more often. Their sizes follow
-// the ghosts of each. Source: Megiddo, Modha, "ARC: A Self-Tuning, Low Overhead Replacement Cache"
-// (FAST 2003). Hot path: bench:hit-ratio.
+// The ARC eviction algorithm: one list for items requested once and one for items requested more
+// often. Their sizes adapt to hits on their recently evicted keys (ghosts). Source: Megiddo, Modha,
+// "ARC: A Self-Tuning, Low Overhead Replacement Cache" (FAST 2003). Hot path: bench:hit-ratio.
 
 import type { GhostTable } from "./ghost-table.js";
 import { type Handle, none } from "./item-access.js";

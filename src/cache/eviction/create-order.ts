@@ -1,4 +1,4 @@
-// Creates the eviction order for a namespace's policy.
+// Creates the data structure that ranks a namespace's items for eviction, according to its policy.
 
 import { unreachable } from "../../base/assert.js";
 import type { EvictionPolicy } from "../../model/namespace-config.js";

@@ -1,5 +1,5 @@
-// The interface of an eviction order. It ranks items of one namespace by which to evict
-// first, but removes none itself: only records do. Hot path: bench:hit-ratio.
+// The interface of an eviction order. It ranks items of one namespace by which to evict first, but
+// removes none itself: only applying a replication record does. Hot path: bench:hit-ratio.
 
 import type { Handle } from "./item-access.js";
 import type { LateUses } from "./late-uses.js";

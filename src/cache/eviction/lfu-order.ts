@@ -1,6 +1,6 @@
-// LFU with dynamic aging. A new item's priority is the age of the order, each request adds one, and
-// the age follows the priority of evicted items. An item's frequency is its priority minus the age,
-// so old requests lose their weight. After Arlitt et al., "Evaluating Content Management Techniques
+// LFU with dynamic aging. A new item's priority is the cache's age, each request adds one, and the
+// age follows the priority of evicted items. An item's frequency is its priority minus the age, so
+// old requests lose their weight. After Arlitt et al., "Evaluating Content Management Techniques
 // for Web Proxy Caches" (2000), where frequencies themselves do not decay.
 // Hot path: bench:hit-ratio.
 

@@ -1,4 +1,4 @@
-// An eviction order whose policy can change at run time. Items migrate to the new policy
+// Lets a namespace change its eviction policy at run time. Items migrate to the new policy
 // incrementally, so that a change causes no pause. Hot path: bench:hit-ratio.
 
 import { assert } from "../../base/assert.js";

@@ -1,5 +1,6 @@
-// Exact LRU over the segments. Used items become the hottest of `young`. Items that another rule
-// left in other lists are evicted first. Hot path: bench:hit-ratio.
+// The exact LRU eviction algorithm, on the item lists of segments.ts. An access moves an item to
+// the hot end of the list `young`. Items that the previous algorithm left in other lists are
+// evicted first. Hot path: bench:hit-ratio.
 
 import { type Handle, none } from "./item-access.js";
 import type { Rule, Visit } from "./rule.js";

@@ -1,4 +1,5 @@
-// A namespace's node-wide eviction order, shared by all primary shards on the node (ADR 42).
+// Ranks a namespace's items for eviction across all primary shards of a node, so that the coldest
+// item of the node goes first (ADR 42).
 
 import type { EvictionPolicy } from "../../model/namespace-config.js";
 import type { ItemAccess } from "./item-access.js";

@@ -1,5 +1,5 @@
-// An eviction order that runs one algorithm (rule.ts) on the item lists of segments.ts. Hot path:
-// bench:hit-ratio.
+// Ranks items for eviction by running one algorithm, such as LRU or ARC (rule.ts), on the item
+// lists of segments.ts. Hot path: bench:hit-ratio.
 
 import type { PolicyOrder } from "./eviction-order.js";
 import { FrequencySketch } from "./frequency-sketch.js";

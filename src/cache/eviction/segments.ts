@@ -1,5 +1,5 @@
-// Three lists that LRU, S3-FIFO, ARC and W-TinyLFU share, so that one rule can replace another
-// without touching any item. Hot path: bench:hit-ratio.
+// The three item lists that the eviction algorithms LRU, S3-FIFO, ARC and W-TinyLFU share, so that
+// one algorithm can replace another without touching any item. Hot path: bench:hit-ratio.
 
 import { assert } from "../../base/assert.js";
 import { HandleList } from "./handle-list.js";

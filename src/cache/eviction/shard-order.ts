@@ -1,6 +1,6 @@
-// Ranks one namespace's items in one replica: in the node-wide eviction order on a primary, in a
-// private order otherwise. A bit per item records which, so items migrate incrementally after a
-// role change. Hot path: bench:engine.
+// Ranks one namespace's items in one replica for eviction. A primary ranks them together with those
+// of the node's other primaries; other replicas rank them separately. A bit per item records which
+// ranking has it, so items migrate incrementally after a role change. Hot path: bench:engine.
 
 import { assert } from "../../base/assert.js";
 import type { EvictionPolicy } from "../../model/namespace-config.js";

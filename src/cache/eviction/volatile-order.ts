@@ -1,5 +1,5 @@
-// The order of `volatile-lru` and `volatile-lfu`. Items without a TTL are kept in a list of their
-// own, so that choosing a victim never passes over them.
+// The eviction policies `volatile-lru` and `volatile-lfu`. Items without a TTL are kept in a list
+// of their own, so that choosing a victim never passes over them.
 
 import { assert } from "../../base/assert.js";
 import type { PolicyOrder } from "./eviction-order.js";

@@ -1,5 +1,5 @@
-// The adaptive eviction policy for small caches. The shadow caches see every key, so each algorithm
-// votes to keep the items that its shadow holds. Hot path: bench:hit-ratio.
+// The adaptive eviction policy for small caches. Several eviction algorithms are simulated on all
+// keys, and each votes to keep the items that its simulated cache holds. Hot path: bench:hit-ratio.
 
 import { assert } from "../../base/assert.js";
 import type { EvictionOrder } from "./eviction-order.js";

@@ -1,6 +1,6 @@
-// Expiration by TIME records (PROTOCOL §5). Items due by a record's time become invisible at once.
-// Their memory is freed incrementally, and only after the record is acknowledged, since a replica
-// may have to roll it back.
+// Expires items when the primary's clock record (TIME) in the replication log passes their deadline
+// (PROTOCOL §5). They become invisible at once. Their memory is freed incrementally, and only after
+// the record is acknowledged, since a replica may have to roll it back.
 
 import type { Sequence, ShardTime } from "../../model/ids.js";
 

@@ -1,5 +1,5 @@
-// The index of a node: the segments of all its shards by number, with the depth, pages and other
-// data of each. Hot path: bench:engine.
+// Metadata of the segments that make up the hash tables of a node's shards (hash-index.ts): each
+// segment's hash prefix length (depth), memory pages and counters. Hot path: bench:engine.
 
 import { none } from "../eviction/item-access.js";
 import { neverDue } from "./due-column.js";

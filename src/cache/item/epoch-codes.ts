@@ -1,5 +1,5 @@
-// Maps the few epochs in use on a node to small codes, which shorten the version in item headers.
-// Hot path: bench:engine.
+// Saves space in item headers. An item's version includes the epoch of the primary that wrote it;
+// few epochs are in use on a node, so this table maps each to a short code. Hot path: bench:engine.
 
 import type { Epoch } from "../../model/ids.js";
 

@@ -1,5 +1,6 @@
-// The extra fields of some items, stored after the value: tags, the kept fields of
-// model/data-record.ts, and a stamp or epoch that does not fit into its field in the slot's header.
+// The byte layout of the optional fields that follow an item's value in memory: its tags, the rare
+// fields of model/data-record.ts ("kept" fields), and an epoch or load sequence number (stamp) that
+// does not fit into the item's header. By offset:
 //
 //   0 charge (u32)   4 number of tags   5 what a tagged item survived (f64, only with tags)
 //   then varints: epoch, stamp back; then the tags; then the kept fields

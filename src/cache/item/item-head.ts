@@ -1,5 +1,5 @@
-// The bytes before the key of an item whose lengths do not fit the header, or whose contents are in
-// pieces:
+// The byte layout of the extended header ("head") that precedes the key in memory if an item's
+// lengths do not fit the normal header, or if it is stored in several pieces. By offset:
 //
 //   0 key length (u16)   2 value length (u16)   4 hash of the key (u32)
 //

@@ -1,5 +1,6 @@
-// Allocates the memory for items' contents: a slot, plus pieces if they are too large for it. Also
-// reserves memory for an accepted item until it is written. Hot path: bench:engine.
+// Allocates off-heap memory for an item: one fixed-size block (slot), plus a chain of further
+// blocks (pieces) if it is too large for one. Also reserves memory between accepting and applying a
+// write. Hot path: bench:engine.
 
 import { type Handle, none } from "../eviction/item-access.js";
 import { sizeClassOf } from "../footprint.js";

@@ -1,5 +1,5 @@
-// The contents of items that are too large for a slot. A large item's slot has three words after
-// its header:
+// Stores and reads items that are too large for one memory block (slot), as a chain of blocks
+// (pieces). Such an item's own slot has three words after its header:
 //
 //   6 the first of its pieces    7 value length    8 where in the pieces the value begins
 //

@@ -1,5 +1,5 @@
-// Contents that are too large for a slot, divided into pieces with their own slots. So they share
-// memory with all other items, and can be compacted like them.
+// Splits large contents into a linked list of pieces, each in an ordinary memory block (slot) of
+// the item allocator. They thus share memory with all other items, and can be compacted like them.
 //
 // A piece begins like an item, with words of which three are used:
 //

@@ -1,5 +1,6 @@
-// The memory that is reserved for the items of one group record. A group may have 65,536 items, so
-// beyond a few they are indexed: searching for each would block the node for seconds.
+// Tracks the memory reserved for the items of one atomic write until it is applied. Such a write
+// may have 65,536 items, so beyond a few they are indexed: linear search would block the node for
+// seconds.
 
 import { type Handle, none } from "../eviction/item-access.js";
 

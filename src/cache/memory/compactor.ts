@@ -1,5 +1,5 @@
-// Compacts memory in steps of any size. It moves slots from sparse pages into fuller ones of their
-// class, and then empties whole regions, so that their memory returns to the system.
+// Defragments item memory incrementally. It moves items from sparse pages into fuller ones of their
+// size class, and then empties whole buffers (regions), so that their memory returns to the system.
 
 import { type Handle, none } from "../eviction/item-access.js";
 import { type Regions, regionPagesMax } from "./regions.js";

@@ -1,5 +1,6 @@
-// Lists of pages with free slots, by size class and by how full the pages are. So the fullest pages
-// are filled first, and the emptiest are emptied first. Hot path: bench:engine.
+// The slab allocator's lists of pages with free slots, by size class and by how full the pages are.
+// So the fullest pages are filled first, and the emptiest are emptied first.
+// Hot path: bench:engine.
 
 import { assert } from "../../base/assert.js";
 import { regionPagesMax } from "./regions.js";

@@ -1,5 +1,6 @@
-// The undo log of tag stamps for rewinds, oldest first. Entries are not heap objects, because they
-// live until every replica acknowledges them and would be promoted to the old generation.
+// An undo log of tag invalidations, so that a replica can roll back those that a failover lost.
+// Entries are not heap objects, because they live until every replica acknowledges them and would
+// be promoted to the old generation.
 
 import type { Sequence } from "../../model/ids.js";
 

@@ -1,5 +1,6 @@
-// The items as a long operation sees them from the background thread (PROTOCOL §16). It fetches
-// what it reads from the primary and buffers its writes, which the primary validates and commits.
+// The view of a shard's items for a long script or command that runs in the background thread
+// (PROTOCOL §16). It fetches items from the main thread and buffers its writes, which the main
+// thread validates and commits.
 
 import { pooledBytes } from "../../base/byte-pool.js";
 import { byteText } from "../../base/bytes.js";
@@ -87,7 +88,7 @@ class Entry implements StepItem {
   get value(): Uint8Array {
     if (this.written !== undefined) return this.written;
     this.#value ??= this.stored?.value ?? contentsOf(this.#fetch({ kind: "value", key: this.key }));
-    if (this.#value === undefined) throw new CacheError("INTERNAL", "an item has no value");
+    if (this.#value === undefined) throw new CacheError("INTERNAL", "cannot fetch an item's value");
     return this.#value;
   }
 
@@ -197,7 +198,8 @@ class DetachedView implements StepItems {
 
   keys(cursor: number, looks: number, pattern: Uint8Array): StepKeys {
     const stored = this.#fetch({ kind: "keys", cursor, looks, pattern });
-    if (stored.kind !== "keys") throw new CacheError("INTERNAL", "a scan has returned no keys");
+    if (stored.kind !== "keys")
+      throw new CacheError("INTERNAL", "unexpected response to a key scan");
     this.expect(stored.keys);
     return withOwnChanges(stored, pattern, {
       find: (key) => this.#entries.get(byteText(key)),
@@ -221,7 +223,7 @@ class DetachedView implements StepItems {
   }
 
   awaitCopies(): void {
-    throw new CacheError("INTERNAL", "WAIT is never a long operation");
+    throw new CacheError("INTERNAL", "WAIT cannot run in the background thread");
   }
 
   outcome(result: Uint8Array): LongOutcome {

@@ -29,7 +29,10 @@ export function evaluate(
   if (repeated !== undefined) return repeated;
   const namespace = state.named(request.namespace);
   if (namespace === undefined) {
-    return refuse("UNKNOWN_NAMESPACE", `namespace ${JSON.stringify(request.namespace)} is unknown`);
+    return refuse(
+      "UNKNOWN_NAMESPACE",
+      `namespace ${JSON.stringify(request.namespace)} does not exist`,
+    );
   }
   const decision = new Decision(state, namespace, writer, context);
   const evaluation = decide(decision, request, program);

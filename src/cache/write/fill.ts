@@ -1,4 +1,5 @@
-// Evaluates the result of a load, storing either the value or a negative cache entry.
+// Evaluates the result of loading a missing key from the database, storing either the value or a
+// negative cache entry.
 
 import { emptyBytes } from "../../base/bytes.js";
 import { isRetryable } from "../../model/cache-error.js";

@@ -32,7 +32,7 @@ export function decideInvalidation(
   const tags = [...new Set(request.tags)];
   const { tagsAtOnceMax } = decision.state.floors;
   if (tags.length > tagsAtOnceMax) {
-    return refuse("INVALID_ARGUMENT", `tags: more than ${tagsAtOnceMax} at once`);
+    return refuse("INVALID_ARGUMENT", `cannot invalidate more than ${tagsAtOnceMax} tags at once`);
   }
   return {
     kind: "apply",

@@ -1,5 +1,6 @@
-// The reads of a long operation from its primary. Each round trip between the threads takes as long
-// as hundreds of reads, so one that follows a pattern also fetches what is likely to come next.
+// Prefetches items for a long script or command that runs in the background thread. A round trip to
+// the main thread costs as much as hundreds of reads, so a read that follows a pattern also fetches
+// what is likely to come next.
 
 import { byteText } from "../../base/bytes.js";
 import { CacheError } from "../../model/cache-error.js";
@@ -57,7 +58,8 @@ export class ReadAhead {
       throw new CacheError("ITEM_TOO_LARGE", text);
     }
     const [first, ...others] = fetchResponse.decode(response);
-    if (first === undefined) throw new CacheError("INTERNAL", "a read has had no response");
+    if (first === undefined)
+      throw new CacheError("INTERNAL", "the main thread did not respond to a read");
     if (first.kind === "error") throw new CacheError(first.code, first.message);
     for (const [at, one] of others.entries()) {
       const nextName = nameOf(requests[at + 1] ?? request);

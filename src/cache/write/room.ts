@@ -18,7 +18,8 @@ import { refuse } from "./request-check.js";
 /** An item that a write stores, and the one that was under its key; `none` = there was none. */
 export type Stored = NewItem & { readonly replaced: Handle };
 
-const nodeFull = "a node of the shard has no memory that eviction could free; add memory or nodes";
+const nodeFull =
+  "a node that hosts this shard is full and has nothing to evict; add memory or nodes";
 
 type Refusal = Extract<Evaluation, { kind: "refuse" }>;
 
@@ -116,7 +117,7 @@ function refusalFor(shortage: Shortage, { state, namespace }: Decision, growth: 
   const { settings, config } = namespace;
   if (shortage === "later") return wait(state, namespace, growth, "the write needs many evictions");
   if (shortage === "node-later") {
-    const text = "a node of the shard is making room for the write, try again";
+    const text = "a node that hosts this shard is evicting items for the write; try again";
     return { ...refuse("OVERLOADED", text), isEarly: true };
   }
   if (namespace.mayRefuse) {
@@ -127,7 +128,7 @@ function refusalFor(shortage: Shortage, { state, namespace }: Decision, growth: 
   }
   if (shortage === "node-full") return refuse("OUT_OF_MEMORY", nodeFull);
   if (othersMayLeave(namespace))
-    return wait(state, namespace, growth, "the namespace is over budget");
+    return wait(state, namespace, growth, "the namespace exceeds its memory limit");
   return refuse(
     "ORIGIN_BUSY",
     `namespace ${settings.name} is full of unflushed write-behind items`,

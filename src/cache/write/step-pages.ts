@@ -1,4 +1,5 @@
-// An atomic operation's view of one item's pages, including its pending changes (PROTOCOL §18).
+// An atomic operation's view of the pages that store one large collection, including its pending
+// changes (PROTOCOL §18).
 
 import { CacheError } from "../../model/cache-error.js";
 import type { PageChange, PageEdit, PagesOf } from "../../model/data-record.js";
@@ -80,7 +81,8 @@ export class DraftPages implements StepPages {
 
   patch(page: number, edits: readonly PageEdit[]): void {
     const bytes = this.get(page);
-    if (bytes === undefined) throw new CacheError("INTERNAL", `page ${page} is missing`);
+    if (bytes === undefined)
+      throw new CacheError("INTERNAL", `page ${page} of a collection is missing`);
     const isFirst = !this.#drafts.has(page);
     const draft = this.#draftOf(page);
     draft.bytes = edited(bytes, edits, !isFirst, this.#allocate);

@@ -1,6 +1,7 @@
-// Delivers one cluster's invalidations to one target (PROTOCOL §20). Invalidations can be repeated
-// and reordered, so many requests are in flight and a failed one simply rejoins the pending set.
-// Pure: the caller performs the tasks that `ready` returns, and reports each result once.
+// Delivers one cluster's invalidations to the cluster of another region (PROTOCOL §20).
+// Invalidations can be repeated and reordered, so many requests are in flight and a failed one
+// simply rejoins the pending set. Pure: the caller performs the tasks that `ready` returns, and
+// reports each result once.
 
 import { after, type Instant, longAgo, never } from "../../base/time.js";
 import type { LogPosition } from "../log-position.js";

@@ -1,4 +1,5 @@
-// A bounded, deduplicated set of invalidations that a link has yet to deliver.
+// A bounded, deduplicated set of invalidations that have yet to be delivered to another region's
+// cluster.
 
 import type { Instant } from "../../base/time.js";
 

@@ -1,4 +1,4 @@
-// Checks that the namespaces' budgets fit the memory of the ACTIVE nodes (PROTOCOL §8, §C2).
+// Checks that the namespaces' memory limits fit the memory of the ACTIVE nodes (PROTOCOL §8, §C2).
 
 import { type MapPart, ofPart, SortedMap } from "../../base/sorted-map.js";
 import type { NodeId } from "../../model/ids.js";

@@ -1,5 +1,6 @@
-// Applies a failover (PROTOCOL §6): one entry fences a node and reassigns its shards. The new epoch
-// starts without the old primary's release, so every condition here protects I7 or I10.
+// Applies a failover (PROTOCOL §6): one entry fences a node and reassigns its shards. The old
+// primary has not agreed to stop, so the conditions here prevent split brain (invariant I7) and the
+// loss of acknowledged writes (I10).
 
 import type { Epoch } from "../../model/ids.js";
 import {

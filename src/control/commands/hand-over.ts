@@ -1,5 +1,6 @@
-// The commands that begin, complete and abort a planned handover (PROTOCOL §7). Once the primary
-// has released the shard, only a committed entry can make it serve again.
+// The commands that begin, complete and abort a planned change of primary, or handover
+// (PROTOCOL §7). Once the primary has stopped serving (released) the shard, only a committed entry
+// can make it serve again.
 
 import type { NodeId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";

@@ -1,5 +1,5 @@
-// Records how many unreplicated records a returning former primary had (PROTOCOL §6.6), and how
-// many unevictable items an outage made stale (§12).
+// Records data loss in the control plane: how many unreplicated writes a former primary had when it
+// returned (PROTOCOL §6.6), and how many unevictable items an outage made stale (§12).
 
 import { memberText, sameMember } from "../../model/shard-map.js";
 import type { LossRecord } from "../state/control-state.js";

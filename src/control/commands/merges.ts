@@ -1,5 +1,6 @@
 // The commands that request and commit a shard merge (PROTOCOL §7, ADR 35). Both shards must be on
-// the same nodes and released. Shard ids are contiguous, so the last shard takes the freed id.
+// the same nodes and paused by their primaries. Shard ids are contiguous, so the last shard takes
+// the freed id.
 
 import type { Epoch, Sequence, ShardId, ShardTime } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";

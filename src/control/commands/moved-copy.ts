@@ -1,5 +1,6 @@
-// Drops a move's source replica in the entry that makes it redundant (PROTOCOL §7). This saves two
-// entries, during which the primary would still wait for that replica.
+// Finishes a replica move by dropping the source replica in the same Raft entry that makes it
+// redundant (PROTOCOL §7). This saves two entries, during which the primary would still wait for
+// that replica.
 
 import {
   hasMember,

@@ -1,5 +1,5 @@
-// Checks that a single-slot namespace fits one node. The sum over all nodes says nothing about
-// that.
+// Checks that a namespace whose keys are all in one hash slot fits into the memory of a single
+// node. The cluster's total capacity does not guarantee that.
 
 import { grantsSince } from "../../model/memory/room.js";
 import type { NamespaceConfig } from "../../model/namespace-config.js";

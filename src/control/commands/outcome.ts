@@ -1,4 +1,4 @@
-// Results of commands: done, refused, or a batch of which some items did not apply.
+// The results of control plane commands: applied, rejected, or a batch that was applied in part.
 
 import type { ErrorCode } from "../../model/cache-error.js";
 import type { ShardId } from "../../model/ids.js";

@@ -1,6 +1,7 @@
-// Applies a policy in one log entry (PROTOCOL §8). The command carries the desired state, not a
-// list of edits, so it needs no expected version and a repetition changes nothing. Only the final
-// state is validated: two namespaces can swap their memory or their Redis databases.
+// Applies a policy (declarative settings, namespaces and roles) in one Raft entry (PROTOCOL §8).
+// The command carries the desired state, not a list of edits, so it needs no expected version and a
+// repetition changes nothing. Only the final state is validated: two namespaces can swap their
+// memory or their Redis databases.
 
 import { changedGrants } from "../../model/access.js";
 import type { SettingsChange } from "../../model/cluster-settings.js";

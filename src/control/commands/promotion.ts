@@ -1,5 +1,5 @@
 // Promotes read replicas after the home region and all in-sync replicas are lost (PROTOCOL §13).
-// The shard keeps its lineage, and all its items start out stale.
+// The shard keeps its epoch history, and all its items start out stale.
 
 import type { Epoch } from "../../model/ids.js";
 import {

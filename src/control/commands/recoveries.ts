@@ -1,6 +1,6 @@
 // The commands that recover a shard's durable namespaces after it lost all in-sync replicas
-// (PROTOCOL §21). Nodes offer their journals, the chosen node restores the shard, and an operator
-// may end the wait for the others.
+// (PROTOCOL §21). Nodes report what their write-ahead logs (journals) contain, the chosen node
+// restores the shard, and an operator may end the wait for the others.
 
 import type { Epoch } from "../../model/ids.js";
 import { firstSequence } from "../../model/sequence.js";

@@ -1,6 +1,6 @@
-// Tracks the nodes whose journals could restore each shard (its recovery set), and closes its
-// durable namespaces when it restarts empty (PROTOCOL §21). Only a primary's own change of the
-// in-sync set removes a member.
+// Tracks the nodes whose write-ahead logs could restore each shard (its recovery set), and makes
+// its durable namespaces unavailable until recovery if it restarts empty (PROTOCOL §21). A node
+// leaves the recovery set only when the primary removes it from the in-sync set.
 
 import type { Epoch } from "../../model/ids.js";
 import { firstSequence } from "../../model/sequence.js";

@@ -1,4 +1,5 @@
-// Changes of the cluster's settings and version, and the steps that change the lease.
+// The control plane commands that change cluster settings, the cluster version and the lease
+// duration.
 
 import { isCopies, isLease } from "../../model/cluster-settings.js";
 import {

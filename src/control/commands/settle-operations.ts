@@ -1,5 +1,6 @@
-// Ends operations that are complete or can no longer succeed. It runs after every command, since
-// any command may end one, so a leader change cannot leave an operation dangling.
+// Ends long-running operations, such as moves and drains, that are complete or can no longer
+// succeed. It runs after every command, since any command may end one, so a leader change cannot
+// leave an operation dangling.
 
 import { copiesOf, hasMember, type Member, type Shard, sameMember } from "../../model/shard-map.js";
 import type { ControlState } from "../state/control-state.js";

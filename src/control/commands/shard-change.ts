@@ -1,5 +1,6 @@
 // Primitive updates of a shard's record: start an epoch, remove a process, change a replica's role.
-// They preserve I6 and in-sync ⊆ replicas; the commands check the other rules.
+// They ensure that each epoch has one primary (invariant I6) and that all in-sync members are
+// replicas; the commands check the other rules.
 
 import type { Epoch } from "../../model/ids.js";
 import { ordinalLimit } from "../../model/sequence.js";

@@ -1,5 +1,5 @@
 // The commands that request, commit and abort a shard split (PROTOCOL §7, ADR 15). The primary must
-// release the shard first. Only splits add shards to a cluster.
+// pause (release) the shard first. Only splits add shards to a cluster.
 
 import type { ShardId, Slot } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";

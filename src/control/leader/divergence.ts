@@ -1,5 +1,6 @@
-// Compares every node's state hash with the leader's own at the same index (I4). A hash is computed
-// only when a heartbeat names a remembered index.
+// Detects diverged Raft state machines by comparing each node's state hash with the leader's at the
+// same index (invariant I4). A hash is computed only when a heartbeat names an index that the
+// leader has retained.
 
 import type { NodeId } from "../../model/ids.js";
 import type { Heartbeat } from "../lease/message.js";

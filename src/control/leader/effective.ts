@@ -1,5 +1,5 @@
-// Finds out when a namespace's change is in effect everywhere (PROTOCOL §8): every shard's primary
-// runs it at the present epoch, and no older primary may still serve.
+// Detects when a change of namespace settings is in effect everywhere (PROTOCOL §8): the current
+// primary of every shard has applied it, and no former primary can still serve.
 
 import type { NamespaceId, ShardId } from "../../model/ids.js";
 import { sameMember } from "../../model/shard-map.js";

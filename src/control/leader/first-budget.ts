@@ -1,5 +1,5 @@
-// Raises the first namespace's budget when more nodes join a new cluster: it was cut to the memory
-// of the nodes present when the shards were placed.
+// Raises the default namespace's memory limit as more nodes join a new cluster. The limit was
+// reduced to fit the nodes that were present when the shards were first placed.
 
 import { defaultNamespaceName, firstNamespaceConfig } from "../../model/namespace-config.js";
 import { firstBudget } from "../commands/budget.js";

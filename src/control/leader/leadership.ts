@@ -1,5 +1,5 @@
-// The coordinator's state for one term as leader. It is discarded when the term ends; only the log
-// carries over to the next leader.
+// The in-memory state of the Raft leader's control loop (coordinator.ts) for one term. It is
+// discarded when the term ends; only the Raft log carries over to the next leader.
 
 import { after, type Duration, type Instant, later } from "../../base/time.js";
 import type { NodeId, Term } from "../../model/ids.js";

@@ -1,4 +1,5 @@
-// The planners' clock. Testing a future deadline also schedules the next planning pass for it.
+// The clock of the Raft leader's failover and placement planners. When a planner tests a deadline
+// that has not yet passed, the next planning pass is scheduled for that time.
 
 import { earlier, type Instant, never } from "../../base/time.js";
 

@@ -1,5 +1,5 @@
-// The leader's own proposals in flight: at most one per shard or node. Only the log tells how a
-// proposal ended, never a timeout.
+// Tracks the Raft proposals that the leader's control loop has in flight: at most one per shard or
+// node. Their outcome is determined from the Raft log, never from a timeout.
 
 import { after, type Duration, type Instant } from "../../base/time.js";
 import type { NodeId, ShardId } from "../../model/ids.js";

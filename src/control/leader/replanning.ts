@@ -1,5 +1,5 @@
-// Decides when the leader runs its planners. A pass visits every shard, so it runs only when an
-// input has changed or a deadline from the previous pass is due.
+// Decides when the leader runs its failover and placement planners. A pass visits every shard, so
+// it runs only when an input has changed or a deadline from the previous pass is due.
 
 import { after, type Duration, earlier, type Instant, longAgo } from "../../base/time.js";
 import type { Heartbeat } from "../lease/message.js";

@@ -1,5 +1,5 @@
 // The node's side of leases (PROTOCOL §4): it sends heartbeats, and the leader's confirmations
-// decide whether this process may serve its shards. One holder per incarnation.
+// decide whether this process may serve its shards. One holder per node process.
 
 import { type Duration, type Instant, later, longAgo } from "../../base/time.js";
 import type { MapVersion } from "../../model/ids.js";

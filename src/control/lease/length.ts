@@ -1,7 +1,7 @@
-// Changes the length of leases while they are granted (PROTOCOL §4). The wait for a lease's end
-// must always cover the longest lease still running. To lengthen leases, one entry raises the wait
-// and the next one the leases: a leader elected with the second has applied the first. To shorten
-// them, the shorter leases come first, and the wait follows a full lease later.
+// Changes the lease duration of a running cluster safely (PROTOCOL §4). A failover must wait at
+// least as long as any outstanding lease. So to lengthen leases, one Raft entry raises that wait
+// and a second raises the duration. To shorten them, the duration falls first, and the wait a full
+// lease later.
 
 import { after, type Duration, type Instant, longAgo, never } from "../../base/time.js";
 import { fullLease, type Settings, settingsForLease } from "../../model/settings.js";

@@ -1,5 +1,6 @@
-// An adaptive concurrency limit for origin loads: rising latency indicates queueing and lowers the
-// limit. Based on the gradient algorithm of Netflix's concurrency-limits.
+// An adaptive concurrency limit for loads from the backing database (origin): rising latency
+// indicates queueing and lowers the limit. Based on the gradient algorithm of Netflix's
+// concurrency-limits.
 
 import type { Duration } from "../../base/time.js";
 

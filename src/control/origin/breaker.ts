@@ -1,4 +1,5 @@
-// An origin's circuit breaker. It opens when many loads fail, and later admits a few trial loads.
+// The circuit breaker of a backing database (origin). It opens when many loads fail, and later
+// admits a few trial loads.
 
 import type { Random } from "../../base/random.js";
 import { after, type Duration, type Instant, longAgo } from "../../base/time.js";

@@ -1,4 +1,5 @@
-// The leader's side of origin load limits (PROTOCOL §C5): grants permits with each lease renewal.
+// The Raft leader's side of the cluster-wide limit on loads from a backing database (PROTOCOL §C5).
+// It grants each node a number of permits with each renewal of the node's lease.
 
 import { after, type Duration, type Instant, later, longAgo } from "../../base/time.js";
 import type { NamespaceId } from "../../model/ids.js";

@@ -1,6 +1,6 @@
-// Accounts for the load permits granted for one origin (PROTOCOL §C5). Live processes never hold
-// more than the limit. A dead process's loads may still be running, so they are counted separately,
-// up to the limit again, until the load timeout.
+// Accounts for the permits that limit concurrent loads from one backing database (PROTOCOL §C5).
+// Live nodes together never hold more than the limit. A dead node's loads may still be running, so
+// they are counted separately, up to the limit again, until they time out.
 
 import { type Duration, type Instant, later, longAgo } from "../../base/time.js";
 import type { OriginReport } from "../lease/message.js";

@@ -1,5 +1,6 @@
-// A node's admission control for one origin (PROTOCOL §C5): which loads may start and which keys
-// wait. A load holds its permit until the caller reports completion or it times out.
+// A node's admission control for loads from one backing database, or origin (PROTOCOL §C5): which
+// loads may start and which keys wait. A load holds its permit until the caller reports completion
+// or it times out.
 
 import type { Random } from "../../base/random.js";
 import { RateBucket } from "../../base/rate-bucket.js";

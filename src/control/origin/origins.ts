@@ -1,5 +1,5 @@
-// All load-limited origins of one process: reports demand to the leader, receives permits, and
-// wakes the keys that may now be loaded.
+// Manages a node's load permits for all backing databases (origins) that have a limit: reports
+// demand to the Raft leader, receives permits, and resumes the loads that waited for them.
 
 import type { Random } from "../../base/random.js";
 import { after, type Instant, longAgo } from "../../base/time.js";

@@ -1,4 +1,5 @@
-// Divides an origin's load limit among the nodes, as permits (PROTOCOL §C5).
+// Divides the cluster-wide limit on loads from a backing database among the nodes, as permits
+// (PROTOCOL §C5).
 
 import type { NamespaceConfig } from "../../model/namespace-config.js";
 

@@ -1,5 +1,6 @@
-// The working copy that one command changes. It sets configVersion and mapVersion and bounds the
-// lists; it is discarded if the command is refused.
+// A mutable working copy of the control plane's state, which one command edits. It updates the
+// version numbers of what changed and limits the length of lists. It is discarded if the command is
+// rejected.
 
 import { SortedMap } from "../../base/sorted-map.js";
 import type { ClusterVersion } from "../../model/cluster-version.js";

@@ -1,6 +1,6 @@
-// Invariants of every control state and of every step to a later one (PROTOCOL §10: I5, I6, I12,
-// I15 and the nesting of sets). They check only changed records: cheap enough to run after every
-// batch in production and after every step in simulation.
+// Checks the invariants of the control plane's state and its transitions, such as one primary per
+// epoch and one shard per slot (PROTOCOL §10: I5, I6, I12, I15). Only changed records are checked,
+// which is cheap enough for every batch of commands in production.
 
 import type { ShardId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
@@ -56,10 +56,10 @@ export function brokenState(state: ControlState): Broken {
 /** Leases are never longer than the wait for their end. */
 function brokenSettings({ settings }: ControlState): Broken {
   const { leaseMs, leaseWaitMs, leaseGoalMs = leaseMs } = settings;
-  if (leaseMs > leaseWaitMs) return "I7: leases are longer than what is waited for";
+  if (leaseMs > leaseWaitMs) return "I7: the lease duration exceeds the failover wait";
   return leaseMs <= leaseGoalMs && leaseGoalMs <= leaseWaitMs
     ? undefined
-    : "the lease changes towards what it cannot come to";
+    : "the target lease duration is inconsistent with the current lease settings";
 }
 
 function brokenCounters(before: ControlState, after: ControlState): Broken {
@@ -73,7 +73,7 @@ function brokenCounters(before: ControlState, after: ControlState): Broken {
   }
   const mapChanged = after.shards !== before.shards || after.nodes !== before.nodes;
   if (mapChanged !== after.mapVersion > before.mapVersion)
-    return "mapVersion does not tell changes";
+    return "mapVersion does not reflect the shard map's changes";
   return undefined;
 }
 
@@ -99,7 +99,7 @@ function brokenShard(state: ControlState, shard: Shard): Broken {
   const copies = copiesOf(shard);
   const holders = holdersOf(shard);
   const nodes = new Set(holders.map((member) => member.node));
-  if (nodes.size !== holders.length) return "a node has two copies";
+  if (nodes.size !== holders.length) return "a node has two replicas of it";
   const stale = holders.find((member) => !isCurrent(state.nodes, member));
   if (stale !== undefined) return `I15: ${memberText(stale)} is stale`;
   if (shard.primary !== undefined && !hasMember(shard.inSync, shard.primary)) {
@@ -108,16 +108,16 @@ function brokenShard(state: ControlState, shard: Shard): Broken {
   const settled = (member: Member) =>
     hasMember(copies, member) && !hasMember(shard.joining, member);
   const outside = shard.inSync.find((member) => !settled(member));
-  if (outside !== undefined) return `${memberText(outside)} is in sync without a settled copy`;
+  if (outside !== undefined) return `${memberText(outside)} is in sync but has no complete replica`;
   if (new Set(shard.inSync.map(memberText)).size !== shard.inSync.length) {
-    return "a member is in sync twice";
+    return "its in-sync set has a duplicate";
   }
   if ((shard.epoch === 0) !== (shard.ordinal === 0)) return "an epoch without ordinal";
   if (shard.epoch > shard.configVersion) return "its epoch is ahead of its configVersion";
   if ((shard.staleEpoch ?? 0) > shard.epoch) return "its staleEpoch is ahead of its epoch";
   const startsHere = shard.coldEpoch === shard.epoch;
   if (shard.coldEpoch > shard.epoch || startsHere !== (shard.beginning === "cold")) {
-    return "its coldEpoch does not tell its last cold start";
+    return "its coldEpoch does not match its last empty start";
   }
   return undefined;
 }
@@ -127,7 +127,7 @@ function brokenStep(before: Shard, after: Shard, index: { before: number; after:
   const fresh = (version: number) => version > index.before && version <= index.after;
   if (!fresh(after.configVersion)) return "it changed without a new configVersion";
   const isSame = !isReplaced(before.epoch, after);
-  if (isSame && after.coldEpoch < before.coldEpoch) return "its coldEpoch fell";
+  if (isSame && after.coldEpoch < before.coldEpoch) return "its coldEpoch decreased";
   if (after.epoch === before.epoch) {
     if (after.ordinal !== before.ordinal) return "I6: an ordinal without an epoch";
     if (after.primary !== undefined && memberText(after.primary) !== memberText(before.primary)) {
@@ -167,10 +167,11 @@ function brokenUnderWay({ operations, underWay }: ControlState): Broken {
     const isOpen = phase === "releasing" || phase === "queued" || phase === "moving";
     if (isOpen !== isUnderWay(operation)) return `operation ${id} is ${phase} and has ended`;
     if (!isOpen) continue;
-    if (underWay.get(id) !== operation) return `operation ${id} is not among those under way`;
+    if (underWay.get(id) !== operation)
+      return `operation ${id} is missing from the running operations`;
     open++;
   }
-  return open === underWay.size ? undefined : "an operation that has ended is under way";
+  return open === underWay.size ? undefined : "a finished operation is listed as running";
 }
 
 /** Hand-overs under way and shards name each other; a shard has one move at a time. */
@@ -180,9 +181,9 @@ function brokenPending(state: ControlState): Broken {
     if (shard.pendingOp === undefined) continue;
     pending += 1;
     const operation = handOverOf(state.operations, shard);
-    if (operation?.phase !== "releasing")
-      return `shard ${shard.id}: its operation is not under way`;
-    if (operation.shard !== shard.id) return `shard ${shard.id}: its operation is another's`;
+    if (operation?.phase !== "releasing") return `shard ${shard.id}: its operation is not running`;
+    if (operation.shard !== shard.id)
+      return `shard ${shard.id}: its operation belongs to another shard`;
     if (operation.basis !== shard.epoch)
       return `shard ${shard.id}: its operation has another epoch`;
   }
@@ -193,20 +194,21 @@ function brokenPending(state: ControlState): Broken {
     if (phase === "releasing") pending -= 1;
     if (kind === "split") {
       if (splitting.has(operation.shard))
-        return `shard ${operation.shard} is split twice at a time`;
+        return `shard ${operation.shard} has two concurrent splits`;
       splitting.add(operation.shard);
     }
     if (kind !== "move") continue;
-    if (moving.has(operation.shard)) return `shard ${operation.shard} is moved twice at a time`;
+    if (moving.has(operation.shard)) return `shard ${operation.shard} has two concurrent moves`;
     moving.add(operation.shard);
     const shard = state.shards[operation.shard];
     if (phase === "moving" && shard !== undefined && !hasMember(copiesOf(shard), operation.to)) {
-      return `operation ${id} goes on without its target`;
+      return `operation ${id} is running without its target node`;
     }
   }
   const merges = [...state.underWay.values()].filter(({ kind }) => kind === "merge").length;
-  if (merges > (splitting.size === 0 ? 1 : 0)) return "a merge runs beside a split or merge";
-  return pending === 0 ? undefined : "an operation is under way that no shard names";
+  if (merges > (splitting.size === 0 ? 1 : 0))
+    return "a merge overlaps with a split or another merge";
+  return pending === 0 ? undefined : "no shard refers to a running operation";
 }
 
 function brokenNamespaces(before: ControlState, after: ControlState): Broken {
@@ -231,7 +233,7 @@ function brokenNamespaces(before: ControlState, after: ControlState): Broken {
       namespace.version < earlier.version ||
       namespace.generation < earlier.generation ||
       namespace.effectiveVersion < earlier.effectiveVersion;
-    if (fell) return `namespace ${name}: a version fell`;
+    if (fell) return `namespace ${name}: a version decreased`;
   }
   return undefined;
 }
@@ -241,7 +243,7 @@ function brokenNodes(before: ControlState, after: ControlState): Broken {
   for (const [id, earlier] of before.nodes) {
     const node = after.nodes.get(id);
     if (node === undefined) return `node ${id} vanished`;
-    if (node.incarnation < earlier.incarnation) return `node ${id}: its incarnation fell`;
+    if (node.incarnation < earlier.incarnation) return `node ${id}: its incarnation decreased`;
   }
   return undefined;
 }

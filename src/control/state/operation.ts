@@ -1,6 +1,6 @@
-// Operations: planned work on shards and nodes that takes more than one log entry. A record holds
-// the goal; the progress follows from the shards themselves, so any leader can continue the work
-// (PROTOCOL §7).
+// The records of long-running operations, such as moves, splits and drains, which take more than
+// one log entry. A record holds the goal; the progress follows from the shards themselves, so any
+// leader can continue the work (PROTOCOL §7).
 
 import {
   counter,

@@ -1,5 +1,5 @@
-// The control state as a policy, without secrets and computed values, and the difference between
-// two states in the same terms.
+// Exports the control plane's state as a policy (declarative settings, namespaces and roles)
+// without secrets and computed values, and lists the policy differences between two states.
 
 import { clusterSettingTexts, regionSettingTexts } from "../../model/cluster-settings.js";
 import { newNamespaceConfig } from "../../model/namespace-config.js";

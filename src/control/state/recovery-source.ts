@@ -1,5 +1,6 @@
-// Chooses the node whose journal restores a shard's durable namespaces, or the nodes to wait for
-// (PROTOCOL §21). The choice depends only on the control state, so all nodes agree.
+// Chooses the node whose write-ahead log (journal) restores a shard's durable namespaces, or the
+// nodes to wait for (PROTOCOL §21). The choice depends only on the control state, so all nodes
+// agree.
 
 import type { NodeId } from "../../model/ids.js";
 import type { Offer, Shard } from "../../model/shard-map.js";

@@ -1,5 +1,5 @@
-// Looks up a node's current incarnation and what it may do. Only this file decides whether an
-// incarnation is stale (I15).
+// Looks up the currently registered process (incarnation) of a node, and what it may do. Only this
+// file decides whether a process has been superseded by a restart (invariant I15).
 
 import type { Incarnation, NodeId } from "../../model/ids.js";
 import type { Member, NodeState } from "../../model/shard-map.js";

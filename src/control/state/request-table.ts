@@ -1,5 +1,5 @@
-// The results of admin requests, found by id and dropped in order of arrival. Immutable; the cost
-// of a change does not depend on the size.
+// The results of admin requests, for deduplicating retries. They are found by id and dropped in
+// order of arrival. Immutable; the cost of a change does not depend on the size.
 
 import { assert } from "../../base/assert.js";
 import { counter, pair, struct, text, type ValueOf } from "../../base/shape.js";

@@ -1,5 +1,5 @@
-// Hashes the control state, to check that all nodes agree at the same index (I4). Records and
-// collections are immutable, so their hashes are memoized.
+// Hashes the control state, to check that all nodes agree at the same index (invariant I4). Records
+// and collections are immutable, so their hashes are memoized.
 
 import { Writer } from "../../base/binary.js";
 import { hash32, mix32 } from "../../base/hash.js";

@@ -1,5 +1,5 @@
-// The segments in a node's journal: their headers, whether they are synced, and which of them are
-// still needed (PROTOCOL §21).
+// An index of the files (segments) of a node's write-ahead log: their headers, whether they are
+// synced, and which of them are still needed (PROTOCOL §21).
 
 import type { Slot, StoreId } from "../../model/ids.js";
 import type { SlotRange } from "../../model/shard-map.js";
@@ -100,7 +100,7 @@ export class Catalog {
     const [segment, ...rest] = segments;
     if (segment === undefined) done(undefined);
     else if (segment.state === "synced" || !this.#segments.has(segment.file)) this.sync(rest, done);
-    else if (segment.state === "failed") done({ message: "an earlier segment cannot be synced" });
+    else if (segment.state === "failed") done({ message: "cannot sync an earlier journal file" });
     else {
       this.sync(this.#parentsOf(segment), (error) => {
         if (error !== undefined) done(error);

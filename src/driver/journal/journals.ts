@@ -1,5 +1,6 @@
-// The journal of one process (PROTOCOL §21): it opens the journals of its replicas, deletes
-// obsolete segments, takes part in recoveries, and hands over shards whose journal has failed.
+// Manages a node's write-ahead log (journal) for durable namespaces (PROTOCOL §21): opens a log for
+// each replica, deletes obsolete files, takes part in recoveries, and hands a shard to another
+// primary if its log cannot be written.
 
 import type { Instant } from "../../base/time.js";
 import type { ControlState } from "../../control/state/control-state.js";
@@ -74,7 +75,7 @@ export class Journals {
       onClosed: this.#tendSoon,
       onError: ({ message: reason }) => {
         metrics.count("holdfast_journal_errors_total");
-        logger.error("cannot write the journal; retrying", { reason });
+        logger.error("cannot write the journal (write-ahead log); retrying", { reason });
         this.#tendSoon();
       },
     };

@@ -1,6 +1,6 @@
-// A node's part in the recovery of closed shards (PROTOCOL §21): it offers what its journal has,
-// and if its offer is chosen, replays it and asks for the shard. No leader is involved, because the
-// source follows from the control state.
+// A node's part in recovering a shard that lost all in-sync replicas (PROTOCOL §21). It reports to
+// the control plane what its write-ahead log contains. If it is chosen as the source, it replays
+// the log and asks to become primary. Every node derives that choice from the control state.
 
 import { after, type Instant, longAgo } from "../../base/time.js";
 import type { Command, OfferItem } from "../../control/commands/command.js";
@@ -189,7 +189,10 @@ export class Recoveries {
       const pauseMs = Math.min(retryMs.most, 2 * (attempt.retry?.pauseMs ?? retryMs.first / 2));
       attempt.retry = { at: after(this.#parts.clock.now(), pauseMs), pauseMs };
       const reason = error instanceof Error ? error.message : String(error);
-      this.#parts.logger.error("cannot recover from the journal", { reason, retryInMs: pauseMs });
+      this.#parts.logger.error("cannot recover durable data from the journal", {
+        reason,
+        retryInMs: pauseMs,
+      });
     } finally {
       this.#tasks--;
       attempt.submittedAt = longAgo;

@@ -1,6 +1,6 @@
-// Replays surveyed segments into scratch stores, which belong to no shard (PROTOCOL §21). Splits
-// and merges are repeated with the engine's own operations, so each store only sees the
-// invalidations of the shard that it stands for.
+// Replays verified write-ahead log files into temporary stores during recovery (PROTOCOL §21).
+// Shard splits and merges are repeated with the engine's own operations, so each store sees only
+// the invalidations of the shard that it represents.
 
 import { assert } from "../../base/assert.js";
 import { Reader } from "../../base/binary.js";

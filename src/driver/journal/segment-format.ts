@@ -1,4 +1,5 @@
-// The format of a segment, one file of the journal (PROTOCOL §21). It is a series of frames:
+// The format of a segment, one file of the write-ahead log (PROTOCOL §21). It is a series of
+// frames:
 //
 //   length 4 | checksum of the rest 4 | checksum of these 8 bytes 4 |
 //   kind 1 | last sequence 8 | shard time 8 | wall clock 8 | body | 0xff

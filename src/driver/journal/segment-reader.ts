@@ -1,4 +1,5 @@
-// Reads the frames of a segment, and tells a torn tail from damage (PROTOCOL §21).
+// Reads one file (segment) of the write-ahead log, and distinguishes an incomplete last write (a
+// torn tail) from corruption (PROTOCOL §21).
 
 import type { JournalFiles } from "../../ports/journal-files.js";
 import type { StoreError } from "../../ports/log-store.js";

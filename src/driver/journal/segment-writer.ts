@@ -1,4 +1,5 @@
-// Appends the frames of one segment: a replica's records, and between them the chunks of its base.
+// Writes one file (segment) of the write-ahead log: a replica's replication records, interleaved
+// with the chunks of a snapshot of its durable items (the base).
 
 import type { Writer } from "../../base/binary.js";
 import { emptyBytes } from "../../base/bytes.js";

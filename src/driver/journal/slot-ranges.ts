@@ -1,4 +1,5 @@
-// Set operations on slot ranges. The journal finds data by slot, since shard ids are reused.
+// Set operations on ranges of hash slots. The write-ahead log finds data by slot, since shard ids
+// are reused.
 
 import type { Slot } from "../../model/ids.js";
 import type { SlotRange } from "../../model/shard-map.js";

@@ -1,5 +1,5 @@
-// Verifies a node's segments for a closed shard, and finds the newest state of each of its slots
-// that can be replayed (PROTOCOL §21).
+// Verifies a node's write-ahead log files for a shard that awaits recovery, and finds the newest
+// state that can be replayed for each hash slot (PROTOCOL §21).
 
 import type { NamespaceRecord } from "../../control/state/control-state.js";
 import { hasItemsIn } from "../../control/state/durable-namespaces.js";

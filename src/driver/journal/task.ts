@@ -1,4 +1,5 @@
-// Runs a generator that waits for callbacks, since the driver has no promises.
+// Runs a generator as a coroutine over callback-based I/O. This layer uses no promises, so that the
+// simulator can run it deterministically.
 
 /** Yields functions that start an operation and call back when it has ended. */
 export type Task<T> = Generator<(resume: () => void) => void, T, void>;

@@ -223,7 +223,7 @@ export class MemoryDriver {
   #show({ allowance, pinnedFill }: Pick<RoomPlan, "allowance" | "pinnedFill">): void {
     const { logger, metrics } = this.#options;
     if (this.#allowance === 1 && allowance < 1) {
-      logger.warn("memory is low; reducing shard budgets", { part: allowance });
+      logger.warn("memory is low; lowering the memory limits of shards", { part: allowance });
     }
     this.#allowance = allowance;
     metrics.gauge("holdfast_memory_allowance", allowance);

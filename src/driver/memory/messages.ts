@@ -1,4 +1,5 @@
-// The messages about memory between the nodes that hold replicas of a shard (PROTOCOL §C2).
+// The peer messages of memory management: usage reports, memory grants and samples of recent reads
+// (PROTOCOL §C2).
 
 import {
   bits32,

@@ -1,6 +1,6 @@
-// The primaries' side of memory grants (PROTOCOL §C2): one account for each node that holds a
-// replica of a shard led here. Reports their use to those nodes, and applies the grants that come
-// back.
+// The primary's side of memory grants (PROTOCOL §C2). A primary may store only what the nodes of
+// its replicas have memory for. This file keeps an account for each such node, reports the usage to
+// it, and applies the allowance that it returns.
 
 import { type Instant, longAgo } from "../../base/time.js";
 import type { NodeId, ShardId } from "../../model/ids.js";

@@ -1,5 +1,6 @@
-// A node's side of memory grants (PROTOCOL §C2). It keeps the primaries' last reports and what it
-// has promised them, and answers with the result of cache/budget/room-plan.ts.
+// Tells the primaries of this node's replicas how much of its memory each may use (PROTOCOL §C2).
+// It keeps their last usage reports and grants, and computes new grants with
+// cache/budget/room-plan.ts.
 
 import { type Instant, longAgo } from "../../base/time.js";
 import { type PlannedReplica, planRoom, type RoomPlan } from "../../cache/budget/room-plan.js";

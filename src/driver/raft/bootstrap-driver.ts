@@ -1,5 +1,5 @@
-// Drives cluster bootstrap (R10): polls the other initial voters, persists the agreed membership,
-// and starts Raft, or joins the cluster if it exists. It also responds to their polls.
+// Drives cluster bootstrap (PROTOCOL R10): polls the other initial voters, persists the agreed
+// membership, and starts Raft, or joins the cluster if it exists. It also responds to their polls.
 
 import { message } from "../../base/shape.js";
 import { after, type Duration, type Instant, longAgo } from "../../base/time.js";

@@ -1,6 +1,6 @@
-// The cluster version needed to read a node's Raft log. An entry counts as soon as it is in the
-// log, even before it is committed, like a change of membership. A node that cannot read an entry
-// must not receive it, or it would continue without it ⚑.
+// Computes the cluster version that a node must support to read the Raft log. An entry counts as
+// soon as it is logged, even before it is committed. A node that cannot decode an entry must not
+// receive it, or it would skip the entry and diverge ⚑.
 
 import type { ClusterVersion } from "../../model/cluster-version.js";
 

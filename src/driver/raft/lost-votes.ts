@@ -1,6 +1,6 @@
-// Warns about voters that cannot vote because their store id differs from the Raft membership (R9),
-// after a lost disk or a mistyped id. The reduced fault tolerance would otherwise go unnoticed
-// until the next failure.
+// Warns about voters that cannot vote because their store id differs from the Raft membership
+// (PROTOCOL R9), after a lost disk or a mistyped id. The reduced fault tolerance would otherwise go
+// unnoticed until the next failure.
 
 import type { ControlState } from "../../control/state/control-state.js";
 import type { NodeId } from "../../model/ids.js";

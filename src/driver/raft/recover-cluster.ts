@@ -26,16 +26,17 @@ export function recoverCluster(
   next: { readonly self: GroupMember; readonly unique: string; readonly at: number },
 ): RecoveredCluster {
   const recovery = recover(stored, { voters: [], learners: [] });
-  if (!recovery.ok) throw new CacheError("CORRUPT", `the log is damaged: ${recovery.detail}`);
+  if (!recovery.ok) throw new CacheError("CORRUPT", `the Raft log is damaged: ${recovery.detail}`);
   const { snapshot, entries, hardState } = recovery.stored;
   const machine = new ControlMachine((index, reason) => {
-    throw new CacheError("CORRUPT", `entry ${index} of the log cannot be read: ${reason}`);
+    throw new CacheError("CORRUPT", `entry ${index} of the Raft log cannot be read: ${reason}`);
   });
   const from = snapshot?.meta.lastIndex ?? 0;
   if (snapshot !== undefined) machine.restore(snapshot.state, snapshot.meta.lastIndex);
   machine.apply(entries.filter(({ index }) => index > from));
   const lost = machine.state;
-  if (lost.clusterId === undefined) throw new CacheError("CORRUPT", "the log holds no cluster");
+  if (lost.clusterId === undefined)
+    throw new CacheError("CORRUPT", "the Raft log contains no bootstrapped cluster");
   // ⚑ recovery-above-old-indexes
   const lastIndex = logIndex(lost.appliedIndex + generationStep);
   // ⚑ recovery-above-old-terms

@@ -261,7 +261,10 @@ export class VoterChanges {
     wake();
     if (lead !== undefined) {
       if (lead === self || raft.transferLeadership(lead, now)) return undefined;
-      return new CacheError("CONFLICT", `${lead} is not a voter that can become leader now`);
+      return new CacheError(
+        "CONFLICT",
+        `cannot transfer leadership: ${lead} is not an eligible voter`,
+      );
     }
     // The removed node's process is ending or has ended, so it could never vote.
     const removed = wish.add.find((id) => this.#options.state().nodes.get(id)?.state === "GONE");

@@ -1,4 +1,5 @@
-// Computes the records that bring a shard's namespaces up to date with the control state.
+// Computes the replication records that bring a shard's namespace settings up to date with the
+// control state.
 
 import { SortedMap } from "../../base/sorted-map.js";
 import type { ControlState, NamespaceRecord } from "../../control/state/control-state.js";

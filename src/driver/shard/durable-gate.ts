@@ -1,5 +1,5 @@
-// Keeps requests away from durable namespaces while their shard is closed, or its primary's
-// journal is not ready (PROTOCOL §21). Other namespaces are served as usual.
+// Blocks requests for durable namespaces while their shard awaits recovery from disk, or while its
+// primary's write-ahead log is not ready (PROTOCOL §21). Other namespaces are served as usual.
 
 import type { ControlState } from "../../control/state/control-state.js";
 import { durableIdsIn } from "../../control/state/durable-namespaces.js";

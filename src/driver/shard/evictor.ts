@@ -1,5 +1,5 @@
-// Enforces a node's pooled budgets (ADR 24) and memory grants (ADR 49): evicts any excess
-// incrementally, retries writes that wait for memory, and ends overdrafts.
+// Background eviction. It incrementally evicts whatever exceeds a namespace's memory limit (ADR 24)
+// or the memory that a node has granted (ADR 49), and retries the writes that wait for memory.
 
 import { after, type Instant } from "../../base/time.js";
 import type { ShardId } from "../../model/ids.js";

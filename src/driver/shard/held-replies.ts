@@ -1,5 +1,6 @@
-// Replies that must wait until the records that they reveal are acknowledged, and the lease is
-// valid. They leave in order, so a reply may wait a little longer behind one that needs more.
+// Holds a primary's replies until replicas have acknowledged the writes that they depend on, and
+// its lease is valid. Replies are sent in order, so one may wait behind another that needs more
+// acknowledgements.
 
 import { NumberQueue } from "../../base/number-queue.js";
 import { RingBuffer } from "../../base/ring-buffer.js";

@@ -1,5 +1,6 @@
-// Decides which changes of a shard are sent to linked clusters (PROTOCOL §20). Everything that a
-// primary logs passes through here, so no command or protocol needs to know about links.
+// Decides which changes of a shard become invalidations for the linked clusters of other regions
+// (PROTOCOL §20). Everything that a primary logs passes through here, so no command or protocol
+// needs to know about links.
 
 import type { ControlState } from "../../control/state/control-state.js";
 import {

@@ -1,5 +1,6 @@
-// Releases an origin permit when the primary changed during the load (PROTOCOL §C5). The caller
-// reports to the new primary, but the node that granted the load lease holds the permit.
+// Frees a permit of the database load limit when a shard's primary changed during the load
+// (PROTOCOL §C5). The caller reports completion to the new primary, but the former primary holds
+// the permit.
 
 import { emptyBytes } from "../../base/bytes.js";
 import { counter, message, struct, text, type ValueOf, word } from "../../base/shape.js";

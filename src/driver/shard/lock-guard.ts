@@ -1,5 +1,6 @@
-// The node's side of lock waits (PROTOCOL §17): it records a lock's TTL in the control state before
-// the lock is granted, and grants none in a shard that has lost locks which may still be held.
+// Keeps distributed locks exclusive when a shard loses its data (PROTOCOL §17). It records a lock's
+// TTL in the control plane before granting it, and grants no lock in such a shard while a lost one
+// may still be held.
 
 import { after, type Instant, longAgo } from "../../base/time.js";
 import type { Command } from "../../control/commands/command.js";
@@ -72,7 +73,8 @@ export class LockGuard {
       seenAt.set(since, this.#seenAt.get(since) ?? now);
       if (this.#seenAt.has(since)) continue;
       const waitMs = Math.max(...namespaces.map(({ ttlMs }) => ttlMs));
-      const message = "shards lost their locks; granting none until the longest TTL has passed";
+      const message =
+        "shards lost their lock data; granting no locks until the longest lock TTL has passed";
       this.#options.logger.warn(message, { waitMs });
     }
     this.#seenAt = seenAt;

@@ -1,4 +1,4 @@
-// Schedules the long operations of a node (PROTOCOL §16). One that may write and one that only
+// Schedules a node's long scripts and commands (PROTOCOL §16). One that may write and one that only
 // reads run at a time, in the background; writes to the keys that they have read wait for them.
 // These locks only ensure progress: read-set.ts ensures atomicity, so tag invalidations and
 // eviction never have to wait. An operation that only reads never waits for a lock, so there is no

@@ -1,5 +1,5 @@
-// Applies a shard merge to local replicas (PROTOCOL §7). Those at their primary's release sequence
-// become replicas of the new shards; the others are dropped.
+// Applies a shard merge to local replicas (PROTOCOL §7). Those that have all records up to their
+// primary's pause become replicas of the new shards; the others are dropped.
 
 import { assert } from "../../base/assert.js";
 import type { Instant } from "../../base/time.js";

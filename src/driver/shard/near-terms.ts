@@ -1,5 +1,5 @@
-// Computes for how long near caches may use a primary's values, and until when they may still use
-// those of the previous primary.
+// Computes for how long client-side (near) caches may use a primary's values, and until when they
+// may still use those of the previous primary.
 
 import { after, type Instant } from "../../base/time.js";
 import type { GetRequest, NearTerms } from "../../model/data-request.js";

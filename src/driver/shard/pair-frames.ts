@@ -1,5 +1,5 @@
-// Batches the replication messages of all shards by peer, so that each turn sends one frame per
-// peer and gets one acknowledgement. Hot path: bench:sdk.
+// Batches the replication messages of all shards by peer, so that each event loop iteration sends
+// one frame per peer and gets one acknowledgement. Hot path: bench:sdk.
 
 import type { Allowances } from "../../compat/allowances.js";
 import type { ClusterVersion } from "../../model/cluster-version.js";

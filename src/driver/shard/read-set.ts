@@ -1,6 +1,6 @@
-// What a long operation has read from its shard, and the commit that depends on it (PROTOCOL §16).
-// Invariant: the operation commits only if every item that it read is unchanged, so it takes effect
-// as if it had run in the turn of its commit.
+// Optimistic concurrency control for a long script or command that runs in the background thread
+// (PROTOCOL §16). It commits only if every item that it read is unchanged, so it takes effect as if
+// it had run entirely at the moment of its commit.
 
 import { byteText } from "../../base/bytes.js";
 import { CacheError } from "../../model/cache-error.js";
@@ -124,7 +124,10 @@ export class ReadSet {
   #conflict(): CacheError {
     this.hasConflict = true;
     const cause = "its keys were repeatedly invalidated or evicted while it ran";
-    return new CacheError("OVERLOADED", `a long operation has had no effect: ${cause}; retry`);
+    return new CacheError(
+      "OVERLOADED",
+      `a long operation was aborted and has had no effect: ${cause}; retry`,
+    );
   }
 }
 
@@ -147,7 +150,8 @@ function changedPages(
   items: StepItems,
 ): StepPages {
   const pages = of === undefined ? items.newPages() : items.pages(of);
-  if (pages === undefined) throw new CacheError("INTERNAL", "an unchanged item has lost its pages");
+  if (pages === undefined)
+    throw new CacheError("INTERNAL", "the pages of a large collection are missing");
   for (const change of changes) {
     const page = pageNumberIn(change.key);
     if (change.kind === "write") pages.write(page, change.value);

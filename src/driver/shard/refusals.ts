@@ -50,5 +50,5 @@ export function changedHands(): CacheError {
 }
 
 export function unknownNamespace(name: string): CacheError {
-  return new CacheError("UNKNOWN_NAMESPACE", `no namespace "${name}"`);
+  return new CacheError("UNKNOWN_NAMESPACE", `namespace "${name}" does not exist`);
 }

@@ -1,4 +1,4 @@
-// Creates the reply to a client from the result of a read or an evaluation.
+// Creates the reply to a client from the result of a read or a write.
 
 import { unreachable } from "../../base/assert.js";
 import { emptyBytes } from "../../base/bytes.js";

@@ -1,6 +1,7 @@
-// Stampede protection on a shard's primary (PROTOCOL §C4): grants one caller the load lease and
-// queues the others. When the key is written or the lease ends, queued requests run again from the
-// start, so they see the loaded value exactly when other readers do.
+// Stampede protection on a shard's primary (PROTOCOL §C4): grants one caller the right to load a
+// missing key (the load lease) and queues the others. When the key is written or the lease ends,
+// queued requests run again from the start, so they see the loaded value exactly when other readers
+// do.
 
 import { bytesEqual } from "../../base/bytes.js";
 import { after, earlier, type Instant, later, longAgo } from "../../base/time.js";

@@ -103,7 +103,8 @@ function checked(form: string, read: () => Buffer[]): Buffer[] {
 }
 
 function slice(bytes: Buffer, start: number, length: number): Buffer {
-  if (start + length > bytes.length) throw new RangeError("entry extends past the end");
+  if (start + length > bytes.length)
+    throw new RangeError("an entry extends past the end of its packed collection");
   return bytes.subarray(start, start + length);
 }
 

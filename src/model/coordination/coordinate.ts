@@ -214,7 +214,10 @@ function limit(before: Windows, asked: Limit, items: PlainItems): Uint8Array {
     const endOf = (one: Windows[number]) => (one.marks.at(-1)?.at ?? 0) + one.periodMs;
     const others = before.filter((one) => one !== own && endOf(one) > now);
     if (others.length >= windowsMax) {
-      throw new CacheError("INVALID_ARGUMENT", `a key can have at most ${windowsMax} periods`);
+      throw new CacheError(
+        "INVALID_ARGUMENT",
+        `a key can have rate limits for at most ${windowsMax} different periods`,
+      );
     }
     const windows = [...others, { periodMs, marks }];
     keep(items, { kind: "limit", windows }, Math.max(...windows.map(endOf)));
@@ -262,7 +265,7 @@ function lockObstacle({ name, config }: PlainItems["namespace"]): CacheError | u
   // ⚑ locks-have-copies
   const isAlone = writeConcern !== "insync" || minInSync < 2;
   if (!mayEvict && !isAlone) return undefined;
-  const why = mayEvict ? "may evict a lock" : "acknowledges a lock that only one node has";
+  const why = mayEvict ? "may evict a lock" : "could lose a lock in a failover";
   const settings = "eviction=none write_concern=insync min_in_sync=2";
   const text = `namespace ${name} ${why}; run: cachectl namespace set ${name} ${settings}`;
   return new CacheError("INVALID_ARGUMENT", text);

@@ -38,7 +38,7 @@ export type Taken = {
 /** @throws {CacheError} INVALID_ARGUMENT when the caller wants more than there can ever be */
 export function take(before: PassedMarks, { max, periodMs, cost }: Limit, now: number): Taken {
   if (cost > max) {
-    throw new CacheError("INVALID_ARGUMENT", `cost ${cost} is above the limit's max of ${max}`);
+    throw new CacheError("INVALID_ARGUMENT", `cost ${cost} exceeds the rate limit's max of ${max}`);
   }
   // A mark counts until a whole period has passed.
   const marks = before.filter(({ at }) => at + periodMs > now);

@@ -1,5 +1,5 @@
-// The messages between a shard's primary and the background thread that runs a long operation
-// (PROTOCOL §16). They never leave the process, so they have no versions.
+// The messages between a shard's primary and the background thread that runs a long script or
+// command (PROTOCOL §16). They never leave the process, so they have no versions.
 
 import {
   bytes,

@@ -1,5 +1,6 @@
-// The two internal errors of long operations (PROTOCOL §16). They are recognized by their text, so
-// that they pass through evaluations and forwarded responses like any other rejection.
+// The two internal errors of long scripts and commands (PROTOCOL §16): "move this to the background
+// thread" and "timed out there". They are recognized by their text, so that they pass through
+// forwarded responses like any other error.
 
 import { CacheError } from "../cache-error.js";
 

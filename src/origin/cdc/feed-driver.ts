@@ -1,5 +1,6 @@
-// Connects the pure change feed to I/O: polls PostgreSQL for transaction visibility and replica
-// replay, sends invalidation batches to the cache, and confirms WAL positions.
+// Connects the change data capture state machine to I/O: polls PostgreSQL for transaction
+// visibility and replica replay, sends invalidation batches to the cache, and confirms WAL
+// positions.
 
 import { setMaxListeners } from "node:events";
 import { setTimeout as delay } from "node:timers/promises";

@@ -1,6 +1,6 @@
-// Hands the WAL position to the next worker when replication slots are temporary. A copy of the
-// slot is held by a statement that PostgreSQL keeps running for two minutes after the client
-// disconnects, so WAL is never retained for longer.
+// Hands the WAL position to the next worker when replication slots are temporary. At shutdown, a
+// copy of the slot is held by a statement that PostgreSQL keeps running for two minutes after the
+// client disconnects, so WAL is never retained for longer.
 
 import { once } from "node:events";
 import { setTimeout as delay } from "node:timers/promises";

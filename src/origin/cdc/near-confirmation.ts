@@ -1,7 +1,7 @@
-// Tracks the WAL position up to which near caches, too, have applied the invalidations of cached
-// queries. Writers wait for that position, but later invalidations must not: one frozen client
-// would delay them all. So only one request at a time waits for near caches. Each shard notifies
-// them in order, so its response confirms all earlier invalidations as well.
+// Tracks the WAL position up to which client-side (near) caches, too, have applied the
+// invalidations of cached queries. Writers wait for that position, but later invalidations must
+// not: one frozen client would delay them all. So only one request at a time waits for near caches.
+// Each shard notifies them in order, so its response confirms all earlier invalidations as well.
 
 import { setTimeout as delay } from "node:timers/promises";
 import type { LogPosition } from "../../changes/log-position.js";

@@ -1,5 +1,6 @@
-// Builds the board, which tells applications the tables and columns that the worker tracks for
-// query caching, and gives the change feed the same tags.
+// Builds the "board": a cache item that tells applications which tables and columns the change data
+// capture worker tracks for query caching. It also configures the matching invalidation tags in the
+// worker.
 
 import { createHash, randomUUID } from "node:crypto";
 import type { ChangeFeed } from "../../changes/change-feed.js";

@@ -1,7 +1,7 @@
-// Publishes the board and the heartbeat that allows applications to serve cached queries. The
-// worker notes the time and the end of the WAL, waits until it has invalidated that far, and then
-// publishes a heartbeat that expires `max_staleness` after the noted time. A worker that is behind
-// therefore publishes nothing, just like a dead one.
+// Publishes the list of tracked tables (the board) and the heartbeat that allows applications to
+// serve cached queries. The worker notes the time and the end of the WAL, waits until it has
+// invalidated that far, and then publishes a heartbeat that expires `max_staleness` after the noted
+// time. A worker that is behind therefore publishes nothing, just like a dead one.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { type LogPosition, logPosition } from "../../changes/log-position.js";

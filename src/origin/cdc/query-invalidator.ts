@@ -1,5 +1,5 @@
-// The worker's side of query caching: turns changes into invalidations, and publishes how far it
-// has come, as a heartbeat for readers and a WAL position for writers.
+// The change data capture worker's side of query caching: turns changes into invalidations, and
+// publishes its progress, as a heartbeat for readers and a WAL position for writers.
 
 import { setTimeout as delay } from "node:timers/promises";
 import type { ChangeFeed } from "../../changes/change-feed.js";

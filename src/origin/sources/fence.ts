@@ -36,7 +36,7 @@ export class OutdatedParts extends Error {
   readonly parts: readonly number[];
 
   constructor(parts: readonly number[]) {
-    super("a newer batch was already written");
+    super("a newer write-behind batch was already written");
     this.parts = parts;
   }
 }

@@ -102,7 +102,7 @@ async function writeCircle(
 function refusalOf({ its, index, holder }: Wish): string {
   const value = its.columns.join(", ");
   const cure = `make ${index.name} a DEFERRABLE constraint to allow swapping values`;
-  return `the row needs the ${value} of ${holder}, which needs that of another row; ${cure}`;
+  return `unique conflict on ${value} with ${holder}, which conflicts with another row; ${cure}`;
 }
 
 /** undefined = it has no plain columns. */

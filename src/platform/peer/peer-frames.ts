@@ -1,4 +1,4 @@
-// Encodes PeerService frames, and maps their kinds to those of the `PeerTransport` port.
+// Encodes PeerService frames, and maps their kinds to those of the `PeerTransport` interface.
 
 import { cache } from "../../gen/messages.js";
 import type { PeerMessage, PeerMessageKind } from "../../ports/peer-transport.js";

@@ -1,5 +1,5 @@
-// Implements the port `PeerTransport` with one bidirectional frame stream per pair of nodes (ADR
-// 39). This file accepts connections; peer-link.ts sends.
+// Implements the `PeerTransport` interface with one bidirectional frame stream per pair of nodes
+// (ADR 39). This file accepts connections; peer-link.ts sends.
 
 import { status } from "@grpc/grpc-js";
 import type { cache } from "../../gen/messages.js";
@@ -238,7 +238,7 @@ export class TcpPeerTransport implements PeerTransport {
     if (trouble !== undefined || !hello || !isNodeId(hello.from)) {
       // A closing node will return. Any other problem stays until somebody fixes it.
       const code = this.#closed ? status.UNAVAILABLE : status.FAILED_PRECONDITION;
-      stream.end({ code, details: trouble ?? "no valid hello" });
+      stream.end({ code, details: trouble ?? "no valid peer handshake received" });
       return undefined;
     }
     const { from: peer, process, address, lane } = hello;
@@ -248,7 +248,7 @@ export class TcpPeerTransport implements PeerTransport {
       return undefined;
     }
     if (reception === "later") {
-      stream.end({ code: status.ABORTED, details: `another process may be ${peer}` });
+      stream.end({ code: status.ABORTED, details: `another process may be using node ID ${peer}` });
       return undefined;
     }
     stream.write(encodePeerFrame({ hello: this.#hello.to(peer) }), () => undefined);
@@ -286,9 +286,9 @@ export class TcpPeerTransport implements PeerTransport {
     proven: NodeId | undefined,
   ): string | undefined {
     const { self } = this.#options;
-    if (this.#closed) return `${self} is closing`;
-    if (!hello) return "the first frame must be a hello";
-    if (hello.to !== self) return `this is ${self}, not ${hello.to}`;
+    if (this.#closed) return `${self} is shutting down`;
+    if (!hello) return "the first frame must be a handshake";
+    if (hello.to !== self) return `connected to the wrong node: this is ${self}, not ${hello.to}`;
     if (!isNodeId(hello.from)) return "the sender has no valid node id";
     if (proven !== undefined && hello.from !== proven) {
       return `the sender claims to be ${hello.from}, but its certificate names ${proven}`;

@@ -1,4 +1,4 @@
-// Parses the arguments of the hash commands that name their fields behind `FIELDS count`.
+// Parses the arguments of the hash commands that name their fields after `FIELDS count`.
 
 import { emptyBytes } from "../../base/bytes.js";
 import {

@@ -298,12 +298,12 @@ export const stringCommands = itemCommands("string", {
   ],
   delex: [
     -2,
-    "Deletes a key, optionally if its string has a value or not.",
+    "Deletes a key, optionally only if its value equals or differs from a given one.",
     { writes: true, run: delex },
   ],
   delifeq: [
     3,
-    "Deletes a string if it has a value.",
+    "Deletes a string if it equals the given value.",
     {
       writes: true,
       run: (items, [, key = none, value = none]) =>

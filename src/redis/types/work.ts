@@ -1,5 +1,5 @@
-// Meters the work of one atomic operation (step). One that exceeds its slice moves to the
-// background thread; one that exceeds a limit is rejected.
+// Meters the work of one atomic operation (step). One that exceeds its allowance on the main thread
+// moves to the background thread; one that exceeds a limit is rejected.
 
 import { CacheError } from "../../model/cache-error.js";
 import { exceedsSlice } from "../../model/long-steps/signals.js";

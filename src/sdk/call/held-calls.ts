@@ -1,5 +1,5 @@
-// Buffers calls and streams until their connection is verified. Nothing is sent before that, so a
-// failure is known to have had no effect.
+// Buffers calls and streams until their connection is verified to reach the right cluster. Nothing
+// is sent before that, so a failure is known to have had no effect.
 
 import { type ChannelInterface, type Deadline, type Metadata, status } from "@grpc/grpc-js";
 import type { Ending, FrameListener, FrameStream } from "../../stream/frame-stream.js";

@@ -1,5 +1,5 @@
-// Tracks the current event loop turn. Operations issued in one turn share a cached clock reading
-// and one frame per node.
+// Tracks the current event loop iteration (turn). Operations issued in one turn share a cached
+// clock reading and one frame per node.
 
 import { nextTick } from "../next-tick.js";
 

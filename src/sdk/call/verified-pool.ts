@@ -1,7 +1,7 @@
 // Verifies that each connection leads to the right cluster before it carries a request. Behind a
 // port forward or tunnel, an advertised address may be unreachable or belong to another cluster.
-// Calls then go to a configured endpoint of the same node. Failing that, an endpoint relays
-// node-specific calls, and all others fail unsent and are retried at a node that forwards them.
+// Calls then go to a configured endpoint of the same node. If there is none, they go through
+// another node, which relays or forwards them.
 
 import { type ChannelInterface, Client, credentials } from "@grpc/grpc-js";
 import { adminServiceDefinition } from "../../gen/services.js";

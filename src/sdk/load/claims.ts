@@ -1,5 +1,6 @@
-// Acquires the load lease of a key for `getOrLoad`. The caller gets the cached value or the lease,
-// waits for another caller's load, or falls back to the origin if the cache is unavailable.
+// Acquires the exclusive right to load a missing key (its load lease) for `getOrLoad`. The caller
+// gets the cached value or the lease, waits for another caller's load, or falls back to the origin
+// if the cache is unavailable.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { cache } from "../../gen/messages.js";
@@ -226,6 +227,6 @@ function isFinal(error: unknown, { strict }: { readonly strict: boolean }): bool
 
 /** The error for a caller that the origin's load limit blocked until its timeout. */
 export function busyError(hardMs: number): CacheError {
-  const text = `the origin's limits allowed no load within ${hardMs} ms`;
+  const text = `timed out after ${hardMs} ms waiting for the origin's load limit`;
   return new CacheError("ORIGIN_BUSY", `${text}; see origin_concurrency and origin_rate`);
 }

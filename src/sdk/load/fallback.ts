@@ -1,5 +1,5 @@
-// Protects the application and its origin while the cache is unavailable: a breaker, so that
-// callers do not wait for a dead cache, and a limit on the loads without it.
+// Protects the application and its database while the cache is unavailable. A circuit breaker keeps
+// callers from waiting for a dead cache, and a limit bounds the loads that bypass it.
 
 import { OriginPace } from "./origin-pace.js";
 import { SharedByKey } from "./shared-by-key.js";

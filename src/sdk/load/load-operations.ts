@@ -1,4 +1,5 @@
-// Encodes the read that `getOrLoad` sends, and decodes its response, which may grant a load lease.
+// Encodes the read that `getOrLoad` sends, and decodes its response, which may grant the exclusive
+// right to load the missing key (a load lease).
 
 import { cache } from "../../gen/messages.js";
 import type { CacheError } from "../../model/cache-error.js";

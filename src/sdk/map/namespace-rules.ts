@@ -1,5 +1,5 @@
-// The namespace settings that the client needs for values that cannot be stored and for negative
-// caching, updated from topology messages.
+// The client's copy of the namespace settings that control negative caching and the handling of
+// values that cannot be stored. Topology messages update it.
 
 import type { cache } from "../../gen/messages.js";
 

@@ -1,4 +1,5 @@
-// Connects an invalidation feed to a real cluster: its streams, map changes and timer.
+// Runs the invalidation consumer of invalidation-feed.ts against a real cluster, by supplying it
+// with gRPC streams, shard map updates and a timer.
 
 import type { CacheClient } from "../cache-client.js";
 import type { FeedSource, InvalidationFeed } from "./invalidation-feed.js";

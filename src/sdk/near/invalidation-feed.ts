@@ -1,5 +1,5 @@
-// The invalidation consumer of the CDN purger and the link worker: follows every shard from saved
-// positions. It has no timer or socket of its own, so the simulator runs it too.
+// Subscribes to the invalidations of every shard, resuming from saved positions, for `holdfast
+// purge` and `holdfast link`. It has no timer or socket of its own, so the simulator runs it too.
 
 import type { cache } from "../../gen/messages.js";
 import { epoch, type ShardId, sequence, shardId } from "../../model/ids.js";

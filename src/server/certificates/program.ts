@@ -31,7 +31,7 @@ const verbs: Readonly<Record<string, Verb>> = {
     flags: {
       dir,
       days: { value: "N", help: `validity in days (default: ${defaultDays.authority})` },
-      renew: { help: "rotate the CA; ca.pem also keeps the old one" },
+      renew: { help: "rotate the CA; ca.pem keeps trusting the old one" },
       retire: { help: "remove the old CAs from ca.pem" },
     },
   },

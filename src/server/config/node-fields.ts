@@ -109,7 +109,7 @@ export const nodeFields: Readonly<Record<string, NodeField>> = {
   autoUpgrade: {
     ...onOff,
     default: "on",
-    help: "off pins the cluster version, so that a downgrade stays possible",
+    help: "`off` pins the cluster version, so that a downgrade stays possible",
   },
   stopTimeout: {
     value: "DURATION",
@@ -121,7 +121,7 @@ export const nodeFields: Readonly<Record<string, NodeField>> = {
   trustOutages: {
     ...onOff,
     default: "off",
-    help: "on treats restored items as fresh after any downtime, overriding trusted_outage",
+    help: "`on` treats restored items as fresh after any downtime, overriding trusted_outage",
   },
   namespaceMetrics: {
     ...onOff,

@@ -47,7 +47,9 @@ export function banner(facts: BannerFacts): string {
     `  ${ctl} status`,
     ...(door === undefined ? [] : [`  ${redisCli} -p ${door} get greeting`]),
     "",
-    pc.dim(`Data in ${shownPath(facts.data)}. Ctrl-C stops everything; starting again keeps it.`),
+    pc.dim(
+      `Data in ${shownPath(facts.data)}. Ctrl-C stops everything; starting again keeps the data.`,
+    ),
     "",
   ].join("\n");
 }
@@ -77,8 +79,8 @@ export function deathNotice(node: PlannedNode, reason: string, storeIsLost: bool
   const directory = quoted(shownPath(node.directory));
   const aside = `old=${directory}.$(date +%s) && mv ${directory} "$old" && mkdir ${directory}`;
   return (
-    `${ended} It will not open this store again. With an empty one it comes back as a learner:\n` +
-    `  ${aside} && cp "$old"/config.json ${directory}/ && ${restartCommand(node)}\n`
+    `${ended} Its data directory is unusable. To rejoin with an empty one as a learner:\n  ` +
+    `${aside} && cp "$old"/config.json ${directory}/ && ${restartCommand(node)}\n`
   );
 }
 

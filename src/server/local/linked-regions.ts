@@ -132,7 +132,9 @@ async function link(region: Region, all: readonly Region[], children: ChildProce
   const output = openSync(log, "a");
   start(["link", "--config", file], output, children).once("exit", (code) => {
     if (code === 0) return;
-    process.stdout.write(`The link of ${region.name} has ended; see ${log}. Start it again with\n`);
+    process.stdout.write(
+      `The link worker of ${region.name} exited; see ${log}. Start it again with\n`,
+    );
     process.stdout.write(`  npx holdfast link --config ${file}\n`);
   });
   closeSync(output);
@@ -178,7 +180,7 @@ function banner(regions: readonly Region[]): string {
     `  ${second} get greeting`,
     `  ${first} link status`,
     "",
-    pc.dim("Ctrl-C stops everything; starting again keeps it."),
+    pc.dim("Ctrl-C stops everything; starting again keeps the data."),
     "",
   ].join("\n");
 }

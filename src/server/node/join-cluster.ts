@@ -140,7 +140,7 @@ async function clusterAt(
   if (raft instanceof Unanswered) return { kind: "silent", what: `${address}: ${raft.why}` };
   const taken = status.nodes.find((node) => node.id === newcomer && (node.pid ?? 0) > 0);
   if (taken !== undefined) {
-    throw new UsageError(`${newcomer} is a node at ${taken.address}; choose another --id`);
+    throw new UsageError(`node ID ${newcomer} is in use at ${taken.address}; choose another --id`);
   }
   const voters = raft.members.filter((member) => member.voter).map(voterOf);
   if (status.clusterId === "" || (status.leader ?? "") === "" || voters.length === 0) {
@@ -163,6 +163,6 @@ async function clusterAt(
 function voterOf(member: cache.v1.RaftMember.$Properties): ConfiguredVoter {
   const { node, storeId: store, address } = member;
   const id = node ?? "";
-  if (!isNodeId(id)) throw new UsageError(`the cluster has a voter "${id}"`);
+  if (!isNodeId(id)) throw new UsageError(`the cluster reported an invalid voter ID "${id}"`);
   return { id, storeId: storeId(store ?? ""), address: address ?? "" };
 }

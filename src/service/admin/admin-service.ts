@@ -272,7 +272,7 @@ export class AdminService {
     const { name } = request;
     const present = state.namespaces.get(name);
     if (present === undefined) {
-      const error = new CacheError("UNKNOWN_NAMESPACE", `no namespace "${name}"`);
+      const error = new CacheError("UNKNOWN_NAMESPACE", `namespace "${name}" does not exist`);
       return { kind: "refused", error };
     }
     const parsed = this.#configOf(request.config, present.config);
@@ -281,7 +281,7 @@ export class AdminService {
     // version.
     const expectVersion = present.version;
     if (request.expectVersion !== 0 && request.expectVersion !== expectVersion) {
-      const actual = `namespace ${name} is at version ${expectVersion} here`;
+      const actual = `the settings of namespace ${name} are at version ${expectVersion}`;
       const error = new CacheError("CONFLICT", `${actual}, not ${request.expectVersion}`);
       return { kind: "refused", error };
     }
@@ -319,7 +319,7 @@ export class AdminService {
   ): void {
     const { shard, to, reason, relieves } = request;
     if (to !== "" && !isNodeId(to)) {
-      respond(refusedChange("NOT_FOUND", `no node "${to}"`));
+      respond(refusedChange("NOT_FOUND", `node "${to}" does not exist`));
       return;
     }
     const command = {

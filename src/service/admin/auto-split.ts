@@ -114,7 +114,11 @@ export class AutoSplit {
     const [to] = shard.inSync.toSorted((a, b) => busyOf(a) - busyOf(b));
     if (to === undefined || busyOf(to) >= busyOf(shard.primary)) return false;
     const items = [{ expect: expectationOf(shard), to }];
-    const command = { kind: "begin-hand-over", items, reason: "half of a hot shard" } as const;
+    const command = {
+      kind: "begin-hand-over",
+      items,
+      reason: "spreading load after splitting a hot shard",
+    } as const;
     this.#options.admin.change(command, this.#terms(), () => undefined);
     return true;
   }

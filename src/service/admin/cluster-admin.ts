@@ -119,7 +119,10 @@ export class ClusterAdmin {
       if (missing === "") done(undefined);
       else
         done(
-          new CacheError("CONFLICT", `${home} is not the home region yet: ${missing}; try again`),
+          new CacheError(
+            "CONFLICT",
+            `cannot make ${home} the home region yet: ${missing}; try again`,
+          ),
         );
     });
   }

@@ -1,6 +1,6 @@
-// Offloads a node whose hot key gets linearizable reads, which only the primary can serve. The
-// leader hands the node's other shards to less busy replicas, one at a time, and returns them once
-// the key is no longer hot.
+// Reduces the load on a node that has a hot key whose reads are linearizable, and so cannot be
+// spread over replicas. The leader hands the node's other shards to less busy replicas, one at a
+// time, and returns them once the key is no longer hot.
 
 import { after, type Instant, longAgo } from "../../base/time.js";
 import type { ControlState } from "../../control/state/control-state.js";
@@ -158,7 +158,7 @@ export class HotNodeOffload {
 
   #handOver({ shard, from, to }: Offload, isBack: boolean, now: Instant): void {
     const { node, admin } = this.#options;
-    const reason = isBack ? `the hot key of ${to} has cooled` : `${from} has a hot key`;
+    const reason = isBack ? `${to} no longer has a hot key` : `${from} has a hot key`;
     const options = { requestId: "", basisIndex: 0, deadline: after(now, 2 * everyMs) };
     admin.failoverShard({ shard, to, reason, relieves: true }, options, ({ ok }) => {
       node.options.ports.logger.info("transferred a primary to balance hot key load", {

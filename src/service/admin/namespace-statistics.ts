@@ -78,7 +78,10 @@ export class NamespaceStatistics {
     this.#admin.read(deadline, (state, asOf) => {
       const { namespace } = question;
       if (namespace !== "" && !state.namespaces.has(namespace)) {
-        const error = new CacheError("UNKNOWN_NAMESPACE", `no namespace "${namespace}"`);
+        const error = new CacheError(
+          "UNKNOWN_NAMESPACE",
+          `namespace "${namespace}" does not exist`,
+        );
         respond(refusalAsOf(error, asOf));
         return;
       }

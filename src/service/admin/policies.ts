@@ -1,5 +1,6 @@
-// Exports, previews and applies policies. A preview runs the real command on a copy of the state,
-// so it reports exactly the changes and errors that applying would.
+// Exports, previews and applies policies (declarative settings, namespaces and roles). A preview
+// runs the real command on a copy of the state, so it reports exactly the changes and errors that
+// applying would.
 
 import type { Instant } from "../../base/time.js";
 import { type ApplyPolicy, firstVersionOf } from "../../control/commands/command.js";

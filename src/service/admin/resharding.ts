@@ -279,7 +279,7 @@ function shardOf(state: ControlState, number: number): Shard {
   const shard = state.shards[number];
   if (shard !== undefined) return shard;
   const range = `the cluster has shards 0 to ${state.shards.length - 1}`;
-  throw new CacheError("NOT_FOUND", `no shard ${number}; ${range}`);
+  throw new CacheError("NOT_FOUND", `shard ${number} does not exist; ${range}`);
 }
 
 /** The first slot of the upper one of two neighbours. */
@@ -307,5 +307,5 @@ function nodeOf(state: ControlState, name: string): NodeRecord {
   const record = isNodeId(name) ? state.nodes.get(name) : undefined;
   if (record !== undefined) return record;
   const ids = [...state.nodes.keys()].join(", ") || "none";
-  throw new CacheError("NOT_FOUND", `no node "${name}"; there are ${ids}`);
+  throw new CacheError("NOT_FOUND", `node "${name}" does not exist; known nodes: ${ids}`);
 }

@@ -1,5 +1,6 @@
-// Delays a change of home region until the Raft voters are placed for it. Otherwise one failed link
-// could make the cluster unavailable in the meantime (PROTOCOL §13).
+// Delays a change of the home region (the one that hosts the primaries) until the Raft voters have
+// been redistributed to suit it. Otherwise one failed link could make the cluster unavailable in
+// the meantime (PROTOCOL §13).
 
 import { after, earlier, type Instant } from "../../base/time.js";
 import type { NodeDriver } from "../../driver/node.js";

@@ -1,5 +1,6 @@
-// Reads a shard's link log for a link worker (PROTOCOL §20). Only acknowledged records are read, so
-// a worker's position is valid at every later primary unless the shard has lost data.
+// Reads a shard's invalidation log for the worker that forwards it to other regions' clusters
+// (PROTOCOL §20). Only replicated records are read, so a worker's position is valid at every later
+// primary unless the shard has lost data.
 
 import { linkedIn } from "../../driver/shard/link-records.js";
 import type { ShardDriver } from "../../driver/shard/shard-driver.js";

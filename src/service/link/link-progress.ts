@@ -1,5 +1,6 @@
-// What link workers have reported to this node: how far each link has delivered, for receipts, and
-// its lag, for status and metrics. Nothing here is replicated, since workers repeat their reports.
+// Tracks the progress that `holdfast link` workers report: how far invalidations have reached each
+// remote cluster, for callers that wait for them, and the lag, for status and metrics. Nothing here
+// is replicated, since workers repeat their reports.
 
 import { counter, flag, list, message, struct, text, type ValueOf } from "../../base/shape.js";
 import type { Instant } from "../../base/time.js";
@@ -88,7 +89,9 @@ export class LinkProgress {
       const silentMs = Math.ceil(now - heardAt);
       const isConnected = report !== undefined && silentMs < silenceMsMax;
       const lagMs = (report?.lagMs ?? 0) + (isConnected ? 0 : silentMs);
-      const error = isConnected ? report.error : `no worker is connected to ${this.#node.self}`;
+      const error = isConnected
+        ? report.error
+        : `no link worker is connected to ${this.#node.self}`;
       return { name, isConnected, lagMs, pending: report?.pending ?? 0, error };
     });
   }

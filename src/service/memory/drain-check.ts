@@ -1,4 +1,4 @@
-// Checks before a drain that the remaining nodes can hold what cannot be evicted. Only the
+// Checks before a drain that the remaining nodes can hold the data that cannot be evicted. Only the
 // primaries know how much that is, so the control plane cannot decide it.
 
 import { list, message } from "../../base/shape.js";

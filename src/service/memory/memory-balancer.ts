@@ -59,13 +59,18 @@ export class MemoryBalancer {
     const step = this.#balancer.look(balanced, clock.now());
     if (step === undefined) return;
     const { from, to, bytes } = step;
-    const reason = `balance=auto, towards ${Math.round(100 * savedPartOf(step))} % fewer loads`;
+    const reason = `balance=auto, expecting ${Math.round(100 * savedPartOf(step))} % fewer loads`;
     const expectVersions = [from, to].map((name) => namespaces.get(name)?.version ?? 0);
     const command = { kind: "move-memory", from, to, bytes, expectVersions, reason } as const;
     const terms = { requestId: "", basisIndex: 0, deadline: after(clock.now(), answerMs) };
     admin.change(command, terms, (changed) => {
       if (changed.ok) this.#balancer.moved(step, clock.now());
-      logger.info("moved memory automatically", { from, to, bytes, done: changed.ok });
+      logger.info("moved memory between namespaces (balance=auto)", {
+        from,
+        to,
+        bytes,
+        done: changed.ok,
+      });
     });
   }
 }

@@ -1,5 +1,5 @@
-// Combines the surveys of all nodes into a report of memory usage and of the predicted hit ratio at
-// other sizes.
+// Combines the memory statistics of all nodes into a report of memory usage and of the predicted
+// hit ratio at other sizes.
 
 import { DecodeError } from "../../base/binary.js";
 import { toHex } from "../../base/bytes.js";
@@ -170,10 +170,13 @@ function refusalOf(question: MemoryQuestion, state: ControlState): CacheError | 
     return needsVersion("memory", { needed: neededVersion, present: state.clusterVersion });
   }
   if (namespace !== "" && !state.namespaces.has(namespace)) {
-    return new CacheError("UNKNOWN_NAMESPACE", `no namespace "${namespace.slice(0, 200)}"`);
+    return new CacheError(
+      "UNKNOWN_NAMESPACE",
+      `namespace "${namespace.slice(0, 200)}" does not exist`,
+    );
   }
   if (namespace === "" && prefix.length > 0) {
-    return new CacheError("INVALID_ARGUMENT", "a prefix needs a namespace");
+    return new CacheError("INVALID_ARGUMENT", "filtering by key prefix requires a namespace");
   }
   if (prefix.length <= limits.sampledKeyBytesMax / 2) return undefined;
   const text = `a prefix has at most ${limits.sampledKeyBytesMax / 2} bytes, not ${prefix.length}`;

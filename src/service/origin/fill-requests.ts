@@ -1,4 +1,5 @@
-// Builds the requests with which a node acquires a load lease and stores a worker's result.
+// Builds the requests of a read-through load: one acquires the exclusive right to load a key (a
+// load lease), and one stores the value that a worker has fetched from the database.
 
 import type { DataReply, FillRequest, LoadRequest, SetRequest } from "../../model/data-request.js";
 import { limits } from "../../model/limits.js";

@@ -187,7 +187,7 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
     } else if (worker === undefined) {
       asked.done(refused(noWorker(task.kind, namespace)));
     } else if (worker.tasks.size >= limits.originTasksMax) {
-      const text = `worker ${worker.view?.name} has too many tasks`;
+      const text = `origin worker ${worker.view?.name} has too many tasks`;
       asked.done(refused(new CacheError("OVERLOADED", text)));
     } else {
       worker.tasks.set(id, asked);
@@ -240,7 +240,7 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
 const tooMany = "too many tasks are waiting for an origin worker";
 
 function noWorker(kind: OriginTask["kind"], namespace: string): CacheError {
-  const text = `no worker that can ${kind} items of ${namespace} is connected to this node`;
+  const text = `no origin worker that can ${kind} items of ${namespace} is connected to this node`;
   return new CacheError("ORIGIN_FAILED", text);
 }
 

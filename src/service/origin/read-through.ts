@@ -104,7 +104,8 @@ export class ReadThrough {
 }
 
 function busy(): CacheError {
-  const text = "timed out waiting for a load permit; see origin_concurrency and origin_rate";
+  const text =
+    "timed out waiting for the origin's load limit; see origin_concurrency and origin_rate";
   return new CacheError("ORIGIN_BUSY", text);
 }
 

@@ -1,5 +1,5 @@
-// A simulated `holdfast link`: the production links and lanes, with the simulated world as their
-// ports, and a state file that outlives the process.
+// A simulated `holdfast link`: the production code that forwards invalidations between clusters, on
+// simulated I/O, with a state file that survives restarts.
 
 import type { Names } from "../../../../src/changes/link/name-set.js";
 import { Link, type LinkPorts, type SavedLink } from "../../../../src/link/link.js";

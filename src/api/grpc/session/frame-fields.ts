@@ -1,5 +1,5 @@
-// Hand-written decoding of request stream fields: a cache for strings that repeat between
-// operations, reads that request a load lease, fills and deletes.
+// Hand-written protobuf decoding for the SDK's request stream: deletes, and the reads and writes of
+// `getOrLoad`. Strings that repeat between operations are interned.
 
 import { pooledCopy } from "../../../base/byte-pool.js";
 import { bytesIn, emptyView, rangesEqual, viewOf } from "../../../base/byte-ranges.js";

@@ -1,5 +1,5 @@
-// Accepts frame streams on raw sockets. Each stands in for a gRPC call, with the same access rule
-// and the same handler.
+// Accepts streams of length-prefixed messages on raw sockets, a cheaper transport than HTTP/2. Each
+// stream replaces a streaming gRPC call, and has the same access rule and the same handler.
 
 import type { Socket } from "node:net";
 import { status } from "@grpc/grpc-js";

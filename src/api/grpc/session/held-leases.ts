@@ -1,5 +1,5 @@
-// Tracks the load leases granted to a stream's client, and releases them when it disconnects so
-// that a waiting caller can take over the load.
+// Tracks the load leases (exclusive rights to load a missing key) granted to a stream's client, and
+// releases them when it disconnects so that a waiting caller can take over the load.
 
 import { byteText } from "../../../base/bytes.js";
 import type { Executed } from "../../../driver/shard/shard-call.js";

@@ -1,6 +1,6 @@
-// The `insync` sets of one request stream that await acknowledgement by their shard's replicas.
-// They are rows of parallel arrays, to avoid allocation. Sets released by one acknowledgement are
-// sent in one frame and timed together. Hot path: bench:sdk.
+// Holds one client stream's writes with write concern `insync` until the shard's replicas
+// acknowledge them. They are rows of parallel arrays, to avoid allocation. Writes that one
+// acknowledgement completes get their responses in one frame. Hot path: bench:sdk.
 
 import { type Instant, longAgo } from "../../../base/time.js";
 import type { ShardFastPath } from "../../../driver/shard/fast-path.js";

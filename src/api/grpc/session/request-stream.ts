@@ -234,7 +234,7 @@ export class RequestStream {
       if (refusal !== undefined) return;
       this.#connection.noteNearReads(namespaceName(namespace), keyField(key), reads);
     } catch (error) {
-      this.#context.logger.warn("dropped a malformed near cache read report", {
+      this.#context.logger.warn("ignored a client's malformed near cache statistics", {
         reason: String(error),
       });
     }

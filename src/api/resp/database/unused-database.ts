@@ -44,7 +44,7 @@ export function readUnusedDatabase(
     const { code, message } =
       evaluation.kind === "refuse"
         ? evaluation
-        : ({ code: "INTERNAL", message: "a read has changed an item" } as const);
+        : ({ code: "INTERNAL", message: "a read-only command tried to modify an item" } as const);
     respond({ ok: false, error: new CacheError(code, message) });
     return;
   }

@@ -1,5 +1,5 @@
-// Plans replica placement from the control state, separately for each site (state/sites.ts). Plans
-// take effect through Raft.
+// Plans replica placement from the control state, separately for each region that should hold
+// replicas (state/sites.ts). Plans take effect through Raft.
 
 import type { NodeId, ShardId } from "../../../model/ids.js";
 import { copiesOf, followersOf, type Member, type Shard } from "../../../model/shard-map.js";

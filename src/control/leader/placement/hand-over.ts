@@ -1,5 +1,6 @@
-// Drives planned handovers for moves and drains (PROTOCOL §7). The leader repeats its request until
-// the primary's Release arrives, then proposes a Transfer; on a timeout it aborts.
+// Drives planned changes of primary (handovers) for moves and drains (PROTOCOL §7). The leader
+// repeats its request until the primary confirms that it has stopped serving (Release), then
+// proposes the new primary (Transfer). On a timeout it aborts.
 
 import { after, type Duration, type Instant, longAgo } from "../../../base/time.js";
 import type { NodeId, ShardId } from "../../../model/ids.js";

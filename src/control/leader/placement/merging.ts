@@ -1,5 +1,5 @@
 // Drives a shard merge (PROTOCOL §7): moves one shard to the other's nodes, pauses both, and
-// proposes the merge once they are released.
+// proposes the merge once their primaries confirm the pause.
 
 import { after, type Duration, type Instant } from "../../../base/time.js";
 import {

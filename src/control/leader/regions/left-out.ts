@@ -1,6 +1,7 @@
-// Suspends the two-region requirement of `survive=region` after `region_patience` (PROTOCOL §13),
-// since it would otherwise block even deletes and invalidations. The requirement is restored once
-// the other region has caught up.
+// With `survive=region`, in-sync writes need replicas in two regions. This suspends that
+// requirement once the second region has been out of sync for `region_patience` (PROTOCOL §13),
+// since it would otherwise block even deletes and invalidations, and restores it once that region
+// has caught up.
 
 import { after, type Instant } from "../../../base/time.js";
 import type { ShardId } from "../../../model/ids.js";
