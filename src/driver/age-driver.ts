@@ -47,15 +47,15 @@ export class AgeDriver {
     readonly reply: Call["reply"];
   }[] = [];
   #askedAt: Instant = longAgo;
-  /** When somebody last used a proof. */
+  /** When a read last used a staleness proof. */
   #usedAt: Instant = longAgo;
   /** Nodes to ask before their turn. */
   readonly #hurried = new Set<NodeId>();
   /** Facts derived from the shards' records, and the records. */
   #shards: ControlState["shards"] = [];
-  /** The nodes that lead shards with a copy here. */
+  /** The primaries of the shards that have a replica on this node. */
   #primaries: ReadonlySet<NodeId> = new Set();
-  /** The shards led here of which a node has a copy. */
+  /** For each node, the shards that it replicates from this primary. */
   #ledFor: ReadonlyMap<NodeId, readonly ShardId[]> = new Map();
 
   constructor(options: AgeDriverOptions) {
@@ -87,7 +87,7 @@ export class AgeDriver {
 
   #isDue(now: Instant): boolean {
     if (this.isUsed(now)) return now >= after(this.#askedAt, askEveryMs);
-    // Together with the heartbeats of resting copies.
+    // Together with the heartbeats of idle replicas.
     return !isSameBeat(this.#askedAt, now, contactMs);
   }
 
@@ -107,7 +107,7 @@ export class AgeDriver {
     this.#open = [];
   }
 
-  /** The newest proof that the copy of a shard has reached. */
+  /** The newest proof that the replica of a shard has reached. */
   proofOf(shard: ShardId): AgeProof | undefined {
     this.#usedAt = this.#options.clock.now();
     const copy = this.#options.shards.get(shard);
@@ -136,7 +136,7 @@ export class AgeDriver {
     const askedAt = this.#present();
     const question = this.#proofs.question(to);
     if (to === self.node) {
-      // A primary that loses its lease may go on as a copy whose age is known.
+      // A primary that loses its lease may continue as a replica whose staleness is known.
       this.#proofs.take(to, askedAt, this.#answerTo(to, question), clock.now());
       return;
     }
@@ -163,7 +163,7 @@ export class AgeDriver {
     return this.#answers.answer(asker, question, positions, now);
   }
 
-  /** Learns from the shards' records whom to ask, and about what others may ask. */
+  /** Derives from the shard map which nodes to poll, and which shards others may ask about. */
   #follow(): void {
     const { self, state, shards: table } = this.#options;
     const { shards, nodes } = state();

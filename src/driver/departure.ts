@@ -26,13 +26,13 @@ const stepMs = 25;
 /** How long a node waits until others do without it. */
 export type Patience = {
   readonly until: Instant;
-  /** For a shard of which only this node has a live copy, while another one can get it. */
+  /** For a shard of which only this node has a live replica, while another one can get it. */
   readonly untilCopied: Instant;
 };
 
 /**
- * Calls `done` when the node is no longer needed, or its patience is over. Meanwhile, the
- * heartbeats must say that the node is leaving.
+ * Calls `done` when the node is no longer needed, or the timeout passes. Meanwhile, the heartbeats
+ * must say that the node is leaving.
  */
 export function depart(options: DepartureOptions, patience: Patience, done: () => void): void {
   const { self, raft, clock, timers, state } = options;
@@ -59,8 +59,8 @@ export function depart(options: DepartureOptions, patience: Patience, done: () =
 }
 
 /**
- * Whether the log does not say yet that the node leaves and comes back, but may do so soon. When a
- * whole cluster is stopped, nobody else would know it afterwards.
+ * Whether the Raft log does not yet record this graceful shutdown, but may soon. When a whole
+ * cluster is stopped, no node would otherwise know of it afterwards.
  */
 function isAnnouncing({ self, state }: DepartureOptions, leader: NodeId | undefined): boolean {
   const { nodes, clusterVersion } = state();
@@ -75,7 +75,7 @@ function isActive(node: { readonly state: string } | undefined): boolean {
 
 /** Whether the node leads the shard, or another primary would wait for its acknowledgements. */
 function wouldMiss({ primary, inSync }: Shard, self: NodeId, state: ControlState): boolean {
-  // Somebody is about to take over, perhaps this node.
+  // A replica is about to take over, perhaps this node.
   if (primary === undefined) return inSync.some((member) => member.node === self);
   if (primary.node === self) return true;
   const stays = state.nodes.get(primary.node)?.state === "ACTIVE";

@@ -71,7 +71,7 @@ export class DuplicateNodeIds {
     transport.onReception?.((by, reception) => this.#received(by, reception));
     calls.serve("process", ({ reply }) => {
       const { process = "", address } = node;
-      // One that is asked to stop leaves the name to whoever comes.
+      // A process that is shutting down yields its node ID to the newcomer.
       const stays = holdsLease() && !isLeaving();
       reply(answer.encode({ process, address, holdsLease: stays }));
     });
@@ -161,7 +161,7 @@ export class DuplicateNodeIds {
     { now, silenceMs }: { readonly now: Instant; readonly silenceMs: Duration },
   ): Rivalry {
     const existing = this.#rivalries.get(process);
-    // While the guest was away, nobody asked the other one.
+    // While the newcomer was away, the other process was not probed.
     if (existing !== undefined && now < after(existing.cameAt, silenceMs)) {
       existing.cameAt = now;
       return existing;
@@ -216,7 +216,7 @@ export class DuplicateNodeIds {
 
   #end(refusal: string): void {
     const { node, holdsLease, onFatal } = this.#options;
-    // Whoever said so had not heard yet that this process took the other one's place.
+    // The sender did not know yet that this process has replaced the other one.
     if (holdsLease()) return;
     const { listen = node.address, address } = node;
     const here = listen === address ? address : `${address}, listening on ${listen}`;

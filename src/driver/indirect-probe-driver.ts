@@ -30,7 +30,7 @@ export class IndirectProbeDriver {
     reply(presence.encode({ incarnation: this.#options.self.incarnation }));
   }
 
-  /** Tells the leader who answered, once all have or the time is over. */
+  /** Reports to the leader which peers responded, once all have or the timeout passes. */
   answer(leader: NodeId, query: IndirectProbeQuery, now: Instant): void {
     const { self, calls, send } = this.#options;
     const { term, round, withinMs, nodes } = query;

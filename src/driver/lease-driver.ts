@@ -84,7 +84,7 @@ export class LeaseDriver {
 
   /**
    * Whether the leader's last confirmation is recent enough: newer than the last message of any
-   * copy that now counts as silent.
+   * replica that now counts as silent.
    */
   confirmedLately(): boolean {
     const { clock, state } = this.#options;
@@ -141,7 +141,7 @@ export class LeaseDriver {
     return true;
   }
 
-  /** Makes a heartbeat due now, because there is news for the leader. */
+  /** Makes a heartbeat due now, because there is something to report to the leader. */
   hurry(): void {
     this.#holder.hurry();
   }
@@ -205,7 +205,7 @@ export class LeaseDriver {
   /** Logs when this node has to stop serving, since there may be no leader that could log it. */
   #tellService(now: Instant): void {
     const { state, self, leader, logger } = this.#options;
-    // A node that ends has nothing to tell of its service.
+    // A node that is shutting down does not report changes of its lease.
     if (this.#options.shards().isSealed) return;
     const held = this.#held;
     this.#held = this.#holdsAt(now);

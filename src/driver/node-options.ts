@@ -27,14 +27,14 @@ export type NodePorts = {
   readonly metrics: Metrics;
   readonly identity: Identity;
   readonly stepRunner: StepRunner;
-  /** Where copies outlive the process; absent = they do not. */
+  /** Storage for shutdown checkpoints; absent = replicas do not survive a restart. */
   readonly checkpoints?: Checkpoints;
   readonly journalFiles: JournalFiles;
 };
 
 export type NodeOptions = {
   readonly self: { readonly id: NodeId; readonly storeId: StoreId };
-  /** The random name of this process, as peers are told. Default: they are told none. */
+  /** The random ID of this process, which is sent to peers. Default: none is sent. */
   readonly process?: string;
   /** The address for others, "host:port". */
   readonly address: string;
@@ -49,7 +49,7 @@ export type NodeOptions = {
    * unknown; then no key counts as hot.
    */
   readonly busyShare?: () => number;
-  /** The small requests that it can surely answer in a second, for slow machines. */
+  /** A lower bound of the small requests that it can serve per second, for slow machines. */
   readonly requestsPerSecondMin?: number;
   /** Whether items count after an outage of any length, whatever their namespace says. */
   readonly trustsOutages?: boolean;

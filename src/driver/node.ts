@@ -195,7 +195,7 @@ export class NodeDriver {
     this.calls.serve("present", ({ reply }) => this.#process?.hearing.present(reply));
     this.machine.listen((state, before) => this.#stateMoved(state, before));
     this.options.ports.transport.onMessage((from, message, process) => {
-      // A node without a cluster listens only to those whom it called itself (R10).
+      // Before bootstrap, a node accepts messages only from peers that it has dialed (R10).
       const isHeard = !this.#isFoundingWith(from) || this.#namesakes.isReached(from, process);
       if (isHeard) this.#receive(from, message);
     });
@@ -239,8 +239,8 @@ export class NodeDriver {
   }
 
   /**
-   * Hands over everything that this node leads, including the control plane. Calls `done` when that
-   * is complete, or its patience is over. The node is still running then.
+   * Hands over this node's primaries and Raft leadership. Calls `done` when that is complete or has
+   * timed out. The node is still running then.
    */
   leave(patience: Patience, done: () => void): void {
     this.#leaving = true;
@@ -255,8 +255,8 @@ export class NodeDriver {
   }
 
   /**
-   * Writes down what the copies here hold, for the next process of this node, as far as the time
-   * allows. From now on nothing is served or acknowledged here. `done` hears how many were kept.
+   * Writes the shutdown checkpoint, as far as the deadline allows. From now on nothing is served or
+   * acknowledged here. `done` receives the number of replicas that were saved.
    */
   seal(deadline: Instant, done: (kept: number) => void): void {
     this.#leaving = true;
@@ -268,7 +268,7 @@ export class NodeDriver {
     return this.#leaving;
   }
 
-  /** Whom this node waits for before there is a cluster, as text; undefined once there is one. */
+  /** The nodes that bootstrap is waiting for, as text; undefined once the cluster exists. */
   get waitsFor(): string | undefined {
     return this.#founding.waitsFor;
   }
@@ -317,12 +317,12 @@ export class NodeDriver {
     return shardMapOf(this.machine.state);
   }
 
-  /** This node's copy of a shard, if any. */
+  /** This node's replica of a shard, if any. */
   shard(id: ShardId): ShardDriver | undefined {
     return this.#process?.shards.get(id);
   }
 
-  /** The last record of a copy, which may still be on its way from the disk. For checkers. */
+  /** The last record of a replica, which may still be loading from disk. For checkers. */
   lastOf(id: ShardId): Sequence {
     return this.shard(id)?.replica.last() ?? this.#restart.lastOf(id) ?? noSequence;
   }
@@ -331,7 +331,7 @@ export class NodeDriver {
     return this.#process?.shards.all() ?? [];
   }
 
-  /** Whether no copy here has changed lately, or holds anything that is still to be done. */
+  /** Whether all local replicas are idle: none has changed recently or has pending work. */
   get areCopiesAtRest(): boolean {
     return this.#process?.shards.isAtRest ?? true;
   }
@@ -357,7 +357,7 @@ export class NodeDriver {
     return this.#process?.leases.isHeld() ?? false;
   }
 
-  /** The copies here, if this process has a lease for so many milliseconds from `now` on. */
+  /** The local replicas, if this process's lease is valid for `forMs` from `now`. */
   leased(now: Instant, forMs: Duration): ShardTable | undefined {
     const process = this.#process;
     return process?.leases.isHeldFor(now, forMs) ? process.shards : undefined;
@@ -374,10 +374,10 @@ export class NodeDriver {
     return this.isCutOff() && this.#process?.regions.isFar(node) === true;
   }
 
-  /** Reads that a copy here has answered instead of the primary. */
+  /** Reads that a replica here has answered instead of the primary. */
   copyReads = 0;
 
-  /** Proofs of how old the copies here are at most; undefined while there are no copies. */
+  /** The staleness bounds of the local replicas; undefined while there are none. */
   get ages(): AgeDriver | undefined {
     return this.#process?.ages;
   }
@@ -388,9 +388,9 @@ export class NodeDriver {
   }
 
   /**
-   * Adds a listener for ticks. It is called every 25 ms while something is under way or `isWaiting`
-   * holds, every 100 while any listener returns "again", and else twice a second. It hears how late
-   * the latest of the ticks since its last call was.
+   * Adds a listener for ticks. It is called every 25 ms while something is in progress or
+   * `isWaiting` holds, every 100 while any listener returns "again", and else twice a second. It
+   * receives the longest delay of any tick since its last call.
    */
   onTick(hear: TickListener, isWaiting?: () => boolean): void {
     this.#pacing.listen(hear, isWaiting);
@@ -457,7 +457,7 @@ export class NodeDriver {
     this.#pacing.callListeners(now);
   }
 
-  /** The duties that have seconds of time, unless something is under way. */
+  /** Housekeeping that can wait for seconds, unless work is in progress. */
   #tend(now: Instant): void {
     this.calls.tick(now);
     this.#founding.tick(now);
@@ -521,7 +521,7 @@ export class NodeDriver {
   }
 
   #dispatch(from: NodeId, { kind, payload: lent }: PeerMessage, now: Instant): void {
-    // Only the copies take care to keep nothing of the bytes.
+    // The buffer is borrowed, and only replication is careful not to retain it.
     const payload = kind === "replication" ? lent : new Uint8Array(lent);
     switch (kind) {
       case "raft":
@@ -577,7 +577,7 @@ export class NodeDriver {
     const process = this.#process;
     if (process === undefined) return;
     const { serveAfter, origins = [] } = confirmation;
-    // Nothing waits for a confirmation that only prolongs the lease of a node at rest.
+    // Nothing waits for a confirmation that only prolongs the lease of an idle node.
     const isPlain = serveAfter.length + origins.length === 0;
     const isRoutine = this.#ticker.pace !== "busy" && isPlain && process.leases.isHeld();
     const isRenewed = process.leases.confirm(confirmation, now);
@@ -636,7 +636,7 @@ export class NodeDriver {
     const incarnation = this.#registration.incarnation(state);
     const present = this.#process?.member;
     if (incarnation === present?.incarnation) return;
-    // One that begins anew goes on until it has: others still count on its copies.
+    // A process that registers again keeps running until then: others still rely on its replicas.
     if (incarnation === undefined && present && isCurrent(state.nodes, present)) return;
     this.#restart.interrupt();
     this.#process?.shards.stop();

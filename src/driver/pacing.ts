@@ -12,14 +12,14 @@ import type { PeerCalls } from "./peer-calls.js";
 import type { RegisteredProcess } from "./registered-process.js";
 import type { Pace } from "./ticker.js";
 
-/** The cluster version from which on all nodes expect the rare heartbeats of a leader at rest. */
+/** The first cluster version in which all nodes expect an idle leader's infrequent heartbeats. */
 const restingSince = 3;
 /** Milliseconds for which a quiet node's heartbeat waits to leave with an answer to the leader. */
 const followMs = 50;
 /** A process that works for this part of the time is not quiet, even if nothing changes. */
 const quietShareMax = 0.05;
 
-/** Returns "again" if it has something to look at, so that the node must not become quiet. */
+/** Returns "again" if it has pending work, so that the node must not become quiet. */
 export type TickListener = (now: Instant, lateMs: Duration) => unknown;
 
 type PacedNode = {
@@ -92,7 +92,7 @@ export class Pacing {
     return mayWait && !isUsed ? "quiet" : "watchful";
   }
 
-  /** When Raft or the lease needs the next tick of a node at rest. */
+  /** When Raft or the lease needs the next tick of an idle node. */
   dueAt(process: RegisteredProcess | undefined, pace: Pace): Instant {
     const leaseAt = process?.leases.dueAt ?? longAgo;
     const isWoken = pace === "quiet" && this.#node.leader !== this.#node.self;

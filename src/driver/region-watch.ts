@@ -23,9 +23,9 @@ export class RegionWatch {
   readonly #options: RegionWatchOptions;
   /** The nodes in other regions that are asked regularly. */
   #asked: ReadonlySet<NodeId> = new Set();
-  /** When each of them was first asked since it was last heard; without those heard since. */
+  /** When each node was first polled since its last response; absent if it has responded since. */
   readonly #unheard = new Map<NodeId, Instant>();
-  /** Whether another region was ever heard: at first there may be no cluster yet. */
+  /** Whether another region has ever responded: at first there may be no cluster yet. */
   #hasHeard = false;
   #isCutOff = false;
 

@@ -101,7 +101,7 @@ export function openProcess(member: Member, node: ProcessSurroundings): Register
   return { member, shards, leases, requests, ages, regions, origins, loadEnds, hearing };
 }
 
-/** Tells the leader where the copies stand that it asks for. */
+/** Reports the replication positions that the leader has asked for. */
 export function positionAnswer(
   { member, shards }: RegisteredProcess,
   { term, round, shards: asked }: Extract<LeaseMessage, { kind: "position-query" }>,

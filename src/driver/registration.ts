@@ -21,7 +21,8 @@ const arrivalMs = { first: 2000, max: 60_000 };
 const refusedMs = 50;
 /**
  * After this many milliseconds without a known leader, a registered process registers again, which
- * changes nothing. If its node was removed while it was unreachable, nobody else would tell it.
+ * changes nothing. If its node was removed while it was unreachable, it would not find out
+ * otherwise.
  */
 const silenceMs = 5000;
 
@@ -57,7 +58,7 @@ export class Registration {
       /** Whether this node is a voter of the control plane now. */
       readonly votes: () => boolean;
       readonly knowsLeader: () => boolean;
-      /** The copies that the node's process before this one left. */
+      /** The replicas in the shutdown checkpoint of this node's previous process. */
       readonly sealed?: () => SealedCopies | undefined;
     },
   ) {
@@ -77,7 +78,7 @@ export class Registration {
     return this.#bootId;
   }
 
-  /** Begins as a new process, which brings no copies. */
+  /** Registers again as a new process, without replicas. */
   beginAnew(): void {
     this.#sealed = undefined;
     this.#wasRegistered = false;

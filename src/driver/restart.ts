@@ -20,47 +20,47 @@ const summary = message(
   struct({
     format: counter(),
     clusterId: text<ClusterId>(),
-    /** The machine's wall clock when the copies were sealed: it alone goes on meanwhile. */
+    /** The wall clock at the time of the checkpoint; no other clock runs across a restart. */
     wall: double(),
     copies: sealedCopies,
   }),
 );
 
-/** How long the disk may take for the next part of the copies. */
+/** How long the disk may take for the next part of the checkpoint. */
 const silenceMs: Duration = 30_000;
 const unusable = "cannot read the shutdown checkpoint; starting empty";
 
 type RestartPorts = Pick<NodePorts, "checkpoints" | "clock" | "logger">;
 
-/** The copies that one process leaves, and those it takes over from the one before it. */
+/** Writes this process's shutdown checkpoint, and restores that of the previous process. */
 export class Restart {
   readonly #ports: RestartPorts;
   readonly #onDamage: () => void;
   #left: ReturnType<typeof summary.decode> | undefined;
-  /** The shards whose copies are being read, and when the last part came. */
+  /** The shards whose replicas are being read, and when the last part came. */
   #reading: { readonly shards: ShardTable; heardAt: Instant } | undefined;
 
-  /** @param onDamage the kept copies cannot be read: the process must register without them */
+  /** @param onDamage the checkpoint is unreadable: the process must register without it */
   constructor(ports: RestartPorts, onDamage: () => void) {
     this.#ports = ports;
     this.#onDamage = onDamage;
     this.#left = this.#summary();
   }
 
-  /** The copies that a process of this cluster left here, for the registration. */
+  /** The checkpointed replicas, if they belong to this cluster, for the registration. */
   copiesOf(cluster: ClusterId | undefined): SealedCopies | undefined {
     const left = this.#left;
-    // One that has no log yet may not know its cluster; its store tells them apart, too.
+    // A node without a Raft log may not know its cluster yet; the store ID also identifies it.
     return cluster === undefined || left?.clusterId === cluster ? left?.copies : undefined;
   }
 
-  /** The last record of a kept copy that is still being read. For checkers. */
+  /** The last record of a checkpointed replica that is still being read. For checkers. */
   lastOf(shard: ShardId): Sequence | undefined {
     if (this.#reading === undefined) return undefined;
     return this.#left?.copies.copies.find((copy) => copy.shard === shard)?.last;
   }
 
-  /** Reads the copies with which this process was registered into its shards. */
+  /** Reads the replicas with which this process was registered into its shards. */
   read(shards: ShardTable, state: ControlState): void {
     const { checkpoints, clock, logger } = this.#ports;
     const left = this.#left;
@@ -119,14 +119,14 @@ export class Restart {
     });
   }
 
-  /** Waits no longer for a disk that does not answer: others wait for these copies. */
+  /** Times out an unresponsive disk, since other nodes are waiting for these replicas. */
   tick(now: Instant): void {
     const heardAt = this.#reading?.heardAt;
     if (heardAt === undefined || now < after(heardAt, silenceMs)) return;
     this.#giveUp(`the disk has not responded for ${silenceMs / 1000} s`);
   }
 
-  /** The process that its copies were for has been replaced: what is still read is for nobody. */
+  /** Abandons the restore, because the process that it was for has been replaced. */
   interrupt(): void {
     // ⚑ replaced-reads-no-more
     this.#reading = undefined;
@@ -140,8 +140,8 @@ export class Restart {
   }
 
   /**
-   * Seals the copies of a process and writes them down, as many as can be until the deadline.
-   * `ended` gets the number that were kept, once the journal is synced as well.
+   * Freezes the replicas and writes as many as possible to the checkpoint before the deadline.
+   * `ended` receives the number that were saved, once the journal is synced as well.
    */
   write(
     shards: ShardTable,
@@ -167,7 +167,7 @@ export class Restart {
     }
     const copies: SealedCopies["copies"][number][] = [];
     const wall = clock.wall();
-    // Stopping empties the stores. What is written after that must not pass for a whole copy ⚑.
+    // Stopping empties the stores. What is written after that must not pass for a whole replica ⚑.
     // ⚑ emptied-copy-is-not-kept
     const isCutShort = (): boolean => clock.now() >= deadline || shards.isStopped;
     const isOrdered = state.clusterVersion >= unevictableFirstSince;
@@ -233,8 +233,8 @@ export class Restart {
 }
 
 /**
- * The copy with the time that has passed since. If nobody can tell how much that was, everything
- * that has an end has come to it.
+ * Advances a restored replica's clock by the downtime. If that is unknown, everything with a TTL
+ * expires.
  */
 function aged(copy: RestoredCopy, awayMs: number): RestoredCopy {
   const passed = awayMs < 0 ? limits.ttlMsMax : awayMs;

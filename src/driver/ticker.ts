@@ -14,7 +14,7 @@ import type { Clock } from "../ports/clock.js";
 import type { Timer, Timers } from "../ports/timers.js";
 
 /**
- * `busy`: something is under way. `watchful`: nothing is, but clients or other regions may need
+ * `busy`: something is in progress. `watchful`: nothing is, but clients or other regions may need
  * something at any moment. `quiet`: there is nothing but the regular messages between nodes.
  */
 export type Pace = "busy" | "watchful" | "quiet";
@@ -25,9 +25,9 @@ export type TickDepth = "beat" | "full" | "tend";
 /** Milliseconds between two ticks of a busy node, and the most of a watchful one. */
 const tickMs = 25;
 const watchMs = 100;
-/** Milliseconds after a tick from which on a node at rest does the next one in any turn. */
+/** Milliseconds after a tick from which an idle node ticks again whenever it is awake anyway. */
 const joinMs = 60;
-/** Milliseconds between the ticks of a node at rest that also look for work to begin. */
+/** Milliseconds between the ticks of an idle node that also look for work to begin. */
 const tendMs = 500;
 
 export type TickerOptions = {
@@ -35,7 +35,7 @@ export type TickerOptions = {
   readonly timers: Timers;
   readonly tick: (now: Instant, lateMs: Duration, depth: TickDepth) => void;
   readonly pace: (now: Instant) => Pace;
-  /** When heartbeats need the next tick of a node at rest, if no message causes one before. */
+  /** When heartbeats need the next tick of an idle node, if no message causes one before. */
   readonly dueAt: (pace: Pace) => Instant;
 };
 
@@ -70,7 +70,7 @@ export class Ticker {
     this.#tendedAt = longAgo;
   }
 
-  /** While the node is at rest: does a tick that is due soon in this turn. False = none was. */
+  /** On an idle node, runs a tick early if it is due soon. Returns whether it did. */
   join(now: Instant): boolean {
     if (this.pace === "busy" || this.#isStopped || now < this.#tickedAt + joinMs) return false;
     this.#timer?.cancel();

@@ -118,7 +118,7 @@ const loaded = union({
   }),
 });
 
-/** How copies may answer; see `get`. Primaries need not know. */
+/** How replicas may answer; see `get`. Primaries need not know. */
 const asRead = {
   readMode: unsent<ReadMode>(),
   maxStalenessMs: unsent<number>(),
@@ -147,9 +147,9 @@ export const dataRequest = union({
      * last sequence, and those of earlier epochs that may be lost.
      */
     seen: lackable(list(counter<Sequence>()), []),
-    /** For copies: the last sequence of the key's shard that the client itself has written. */
+    /** For replicas: the last sequence of the key's shard that the client itself has written. */
     atLeast: unsent<Sequence>(),
-    /** For copies: what a caller that can load the value accepts besides hits. */
+    /** For replicas: what a caller that can load the value accepts besides hits. */
     loader: unsent<"needs-fresh" | "takes-stale">(),
     /** Whether the caller has a near cache and needs its terms. */
     near: lackable(flag, false),
@@ -241,7 +241,7 @@ export const dataRequest = union({
     call: stepPayload,
     /** Replaces the node's program. A primary uses it to read and commit for a long operation. */
     program: unsent<StepProgram>(),
-    /** Whether it may only read. Then copies may answer, as for a `get`. */
+    /** Whether it may only read. Then replicas may answer, as for a `get`. */
     isRead: flag,
     ...asWritten,
     ...asRead,
@@ -305,7 +305,7 @@ const fence = struct({
 const servedBy = struct({
   node: nodeName,
   role: word(["backup", "primary"]),
-  /** How far this copy may be behind the primary; 0 at the primary. */
+  /** How far this replica may be behind the primary; 0 at the primary. */
   lagMs: counter(),
 });
 
@@ -328,7 +328,7 @@ export type HotHint = {
 /** A lease to load a value, identified by its stamp. */
 const loadLease = struct({ stamp: counter<Sequence>(), leaseMs: counter() });
 
-/** Copies that had the write when the reply was sent. */
+/** Replicas that had the write when the reply was sent. */
 const achieved = counter();
 /** Milliseconds until it expires; undefined = never. */
 const ttlMs = optional(counter());
@@ -348,7 +348,7 @@ export const dataReply = union({
     servedBy,
     /** On a hit, if a near cache asked. */
     near: lackable(optional(nearTerms), undefined),
-    /** The answering copy's last sequence, for a near cache that asked a copy. */
+    /** The answering replica's last sequence, for a near cache that asked a replica. */
     position: unsent<Sequence>(),
     /** The lease, if the caller is to load the value. */
     lease: lackable(optional(loadLease), undefined),
@@ -468,7 +468,7 @@ export const position = struct({
 });
 export type PrimaryPosition = ValueOf<typeof position>;
 
-/** A read that a copy may answer instead of the primary, if its mode allows that. */
+/** A read that a replica may answer instead of the primary, if its mode allows that. */
 export type CopyRead = GetRequest | ScanRequest | (StepRequest & { readonly isRead: true });
 export type CopyReply = GetReply | ScanReply | StepReply;
 

@@ -45,7 +45,9 @@ export const limits = {
   messageBytesMax: 16 * mib,
   /** Clients that may follow one node's invalidations: each gets a copy of every event. */
   subscriptionsMax: 4096,
-  /** Milliseconds without news of a shard after which a near cache must not answer for it. */
+  /**
+   * Milliseconds without a message from a shard after which a near cache must not serve its keys.
+   */
   nearStalenessMs: 1000,
   /** Shards of a cluster: a shard owns at least one slot. */
   shardsMax: 16_384,
@@ -88,8 +90,8 @@ export const limits = {
   /** The same for an MGET of several slots. It is copied once more before it is sent. */
   respSpreadReplyBytesMax: 128 * mib,
   /**
-   * Bytes that one client of the Redis protocol may leave unread. Only what it is told unasked can
-   * come to so much: its requests are not read while replies wait.
+   * Bytes that one client of the Redis protocol may leave unread. Only push messages can reach this
+   * limit: its requests are not read while replies wait.
    */
   respUnreadBytesMax: 32 * mib,
   /** Bytes of requests and replies that all such clients together make a node keep. */
@@ -105,7 +107,7 @@ export const limits = {
   /** Tags whose stamps a shard keeps while the cluster has version 1. */
   tagStampsPerShardMax: 65_536,
   /**
-   * Tags whose last invalidation a shard's copy remembers for running loads. Fewer if they would
+   * Tags whose last invalidation a shard's replica remembers for running loads. Fewer if they would
    * need more than a sixteenth of the node's memory.
    */
   tagsRememberedPerShardMax: 2 ** 20,
@@ -145,16 +147,16 @@ export const limits = {
   boundedCallersMax: 10_000,
   /** Keys of one origin on a node whose failed loads are remembered. */
   restingKeysMax: 10_000,
-  /** Records a copy keeps in its replication log for resume and rewind. */
+  /** Records a replica keeps in its replication log for resume and rewind. */
   replicationLogRecordsMax: 65_536,
-  /** Bytes in the replication logs of all copies on a node. A small node keeps less. */
+  /** Bytes in the replication logs of all replicas on a node. A small node keeps less. */
   replicationLogsBytesMax: 256 * mib,
   /**
-   * Bytes of them for records that every copy has: for near caches, and copies that are behind when
-   * another primary takes over. About a second of small writes.
+   * Bytes of them for records that every replica has: for near caches, and replicas that are behind
+   * when another primary takes over. About a second of small writes.
    */
   spareRecordsBytesMax: 32 * mib,
-  /** Bytes that a copy sets aside while it rewinds. */
+  /** Bytes that a replica sets aside while it rewinds. */
   rewindBytesMax: 16 * mib,
   /** Bytes of records in flight to one backup of one shard. */
   replicationInFlightBytesMax: mib,
@@ -163,8 +165,8 @@ export const limits = {
   /** Moves that one node takes part in at once: each costs it memory, and slows its writes. */
   transfersPerNodeMax: 1,
   /**
-   * The same for moves that somebody asked for one by one: copies that are being filled, and these
-   * together with copies that wait for their hand-over. So the next one is filled meanwhile.
+   * The same for individually requested moves: the limit on replicas that are being filled, and on
+   * these plus replicas that await their handover. The next one can thus be filled meanwhile.
    */
   askedFillsPerNodeMax: 2,
   askedTransfersPerNodeMax: 4,
@@ -208,7 +210,7 @@ export const limits = {
   grantsPerUserMax: 64,
   /** Unanswered calls to one peer. */
   peerCallsMax: 16_384,
-  /** Kinds of requests that a node counts apart: by door, operation and namespace. */
+  /** Kinds of requests that a node counts separately: by listener, operation and namespace. */
   meteredRequestsMax: 2048,
   /** Namespaces whose last hour a node remembers: the busiest at each moment. */
   trafficNamespacesMax: 64,
@@ -226,7 +228,7 @@ export const limits = {
   largestItemsMax: 10,
   /** The most events that a rate limit lets pass within its period. */
   limitMax: 1_000_000_000,
-  /** Callers that wait for one lock. Each change of the lock writes their names anew. */
+  /** Callers that wait for one lock. Each change of the lock rewrites their names. */
   lockWaitersMax: 1000,
   /** Pages of the console that one node serves at the same time. */
   consolePagesMax: 32,

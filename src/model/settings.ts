@@ -32,13 +32,13 @@ export const settings = struct({
   slackMs: double(),
   /** A backup without an acknowledgement for this long leaves the in-sync set. */
   inSyncTimeoutMs: double(),
-  /** Copies of each shard, the primary included. */
+  /** Replicas of each shard, the primary included. */
   copies: counter(),
-  /** The rule for a shard when no in-sync copy can be promoted, but one may still return. */
+  /** The rule for a shard when no in-sync replica can be promoted, but one may still return. */
   onNoReplica: word(["wait", "cold"]),
-  /** With onNoReplica = cold: how long to wait for a copy to return. */
+  /** With onNoReplica = cold: how long to wait for a replica to return. */
   coldAfterMs: double(),
-  /** How long to wait for a fenced node's copies before others are made elsewhere. */
+  /** How long to wait for a fenced node's replicas before others are made elsewhere. */
   restoreAfterMs: double(),
   /** Whether the cluster version is raised automatically once every node supports the next one. */
   autoUpgrade: since(2, flag, true),
@@ -49,35 +49,37 @@ export const settings = struct({
    * undefined = no leader has checked yet whether an operator did so before this setting existed.
    */
   autoVoters: since(2, optional(flag), undefined),
-  /** The region of all primaries and their copies; empty = copies are spread over all regions. */
+  /**
+   * The region of all primaries and their replicas; empty = replicas are spread over all regions.
+   */
   home: since(2, text(), ""),
   /**
-   * The loss that an acknowledged write survives; with "region", one copy stands in another region.
+   * The loss that an acknowledged write survives; with "region", one replica is in another region.
    */
   survive: since(2, word(["zone", "region"]), "zone"),
-  /** Members of each shard that only follow it, in every region without a copy. */
+  /** Read replicas of each shard in every region that has no primary or backup of it. */
   followers: since(2, counter(), 1),
   /** How long a whole region may be silent before its shards begin elsewhere without its data. */
   regionPatienceMs: since(2, double(), 60_000),
   /** The shards then begin empty, or with the followers' items, all of them stale. */
   onHomeLost: since(2, word(["cold", "stale"]), "cold"),
   /**
-   * The region that comes after home: it holds the other copy, and takes home's place. Empty = the
-   * one with most memory.
+   * The region that comes after home: it holds the other replica, and takes home's place. Empty =
+   * the one with most memory.
    */
   nextRegion: since(2, text(), ""),
-  /** A region that an operator gave up: nobody waits for what it had. Empty = none. */
+  /** A region that an operator declared lost, so that its data is not awaited. Empty = none. */
   givenUp: since(2, text(), ""),
   /**
    * With survive = region: the regions that were out of reach for so long that in-sync writes do
    * without them, separated by commas. Empty = none.
    */
   leftOut: since(3, text(), ""),
-  /** How long the copies of a node that ended as planned keep their places for its return. */
+  /** How long to wait for a gracefully stopped node before rebuilding its replicas elsewhere. */
   returnWaitMs: since(3, double(), 120_000),
   /**
-   * The lease that somebody chose, while leases are longer because the leader's machine is slow;
-   * undefined = they are not.
+   * The configured lease, while leases are longer because the leader's machine is slow; undefined =
+   * they are not.
    */
   leaseUsualMs: since(3, optional(double()), undefined),
   /** Whether a node that joins gets its share of the shards without `cachectl node add`. */

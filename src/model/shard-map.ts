@@ -43,7 +43,7 @@ export const registration = struct({
 
 // Users of the client library see the names of these types, so they are interfaces.
 const memberFields = struct({ node: text<NodeId>(), incarnation: counter<Incarnation>() });
-/** One process of one node. Copies, acknowledgements and leases belong to it. */
+/** One process of one node. Replicas, acknowledgements and leases belong to it. */
 export interface Member extends ValueOf<typeof memberFields> {}
 export const member: Shape<Member> = memberFields;
 
@@ -54,7 +54,7 @@ const slotRange: Shape<SlotRange> = slotFields;
 
 /** How a shard's present epoch took over: the predecessor released it, or had to be fenced. */
 export type Takeover = "clean" | "fenced";
-/** Whether the present epoch's primary started with its copy's data or with nothing. */
+/** Whether the present epoch's primary started with its replica's data or with nothing. */
 export type Beginning = "kept" | "cold";
 
 /** undefined instead of an empty list, so that equal records are equal values. */
@@ -67,7 +67,10 @@ const someMembers = sentAs<readonly Member[] | undefined, readonly Member[]>(lis
 export const choice = struct({
   /** The node that led the shard before. */
   over: text<NodeId>(),
-  /** An operator's wish lasts; a node with a hot key gets its shards back. */
+  /**
+   * An operator's choice is permanent; a node that was offloaded for a hot key gets its shards
+   * back.
+   */
   why: word(["asked", "hot key"]),
 });
 export type Choice = ValueOf<typeof choice>;
@@ -82,11 +85,11 @@ const mergedPart = struct({
 });
 export type MergedPart = ValueOf<typeof mergedPart>;
 
-/** Everything that a node needs to make the same copy of the parts as all others (PROTOCOL §7). */
+/** Everything that a node needs to build the same merged replica as all others (PROTOCOL §7). */
 const merge = struct({
-  /** The first epoch in the lineage of its copies: after those of the parts, before its own. */
+  /** The first epoch in the lineage of its replicas: after those of the parts, before its own. */
   epoch: counter<Epoch>(),
-  /** The sequence and the shard time at which its copies begin: no part has a later one. */
+  /** The sequence and the shard time at which its replicas begin: no part has a later one. */
   last: counter<Sequence>(),
   time: counter<ShardTime>(),
   parts: list(mergedPart),
@@ -122,7 +125,7 @@ const offer = struct({
   isWhole: flag,
   /** The namespaces that became durable too recently to be in it. */
   lacking: list(counter<NamespaceId>()),
-  /** Whether it surely has every acknowledged write of the other namespaces. */
+  /** Whether it is known to have every acknowledged write of the other namespaces. */
   isExact: flag,
   /** Whether the node cannot read or replay it at present. */
   isFailed: flag,
@@ -165,36 +168,38 @@ export const shard = struct({
   takeover: word<Takeover>(["clean", "fenced"]),
   beginning: word<Beginning>(["kept", "cold"]),
   /**
-   * The epoch of the last cold start or merge, where the history of every valid copy begins. A
+   * The epoch of the last cold start or merge, where the history of every valid replica begins. A
    * process that missed that epoch and leads later can thus tell that its data is invalid.
    */
   coldEpoch: counter<Epoch>(),
-  /** Copies besides the primary that were in sync once. Those not in `inSync` catch up again. */
+  /** Replicas besides the primary that were in sync once. Those not in `inSync` catch up again. */
   backups: list(member),
-  /** Copies that catch up for the first time. */
+  /** Replicas that catch up for the first time. */
   joining: list(member),
-  /** Members whose copy may be promoted with its data. Contains the primary while there is one. */
+  /**
+   * Members whose replica may be promoted with its data. Contains the primary while there is one.
+   */
   inSync: list(member),
-  /** The operation id of the running hand-over, or undefined. */
+  /** The operation id of the running handover, or undefined. */
   pendingOp: optional(counter()),
   /**
-   * The last sequence of the last primary, if that sealed its copy and its node returned with it. A
-   * successor that has everything up to here loses nothing.
+   * The last sequence of the last primary, if that sealed its replica and its node returned with
+   * it. A successor that has everything up to here loses nothing.
    */
   sealedAt: lackable(since(2, optional(counter<Sequence>()), undefined), undefined),
   /**
-   * Members that receive every record, but are in no in-sync set and delay no acknowledgement: for
-   * reads in regions without a copy. undefined = none.
+   * Read replicas, for regions without a primary or backup. They receive every record, but are in
+   * no in-sync set and delay no acknowledgement. undefined = none.
    */
   followers: lackable(since(2, someMembers, undefined), undefined),
   /**
-   * The last epoch that began with a follower's items, since no in-sync copy was left. A later
+   * The last epoch that began with a follower's items, since no in-sync replica was left. A later
    * primary that does not have that epoch in its past must distrust its items, too.
    */
   staleEpoch: lackable(since(2, optional(counter<Epoch>()), undefined), undefined),
-  /** Set while a node leads the shard that somebody asked for. */
+  /** Set while the shard's primary is one that was chosen explicitly. */
   chosen: lackable(since(3, optional(choice), undefined), undefined),
-  /** Nodes to which an operator moved a copy of this very shard; undefined = none. */
+  /** Nodes to which an operator moved a replica of this very shard; undefined = none. */
   pinned: lackable(since(3, optional(list(text<NodeId>())), undefined), undefined),
   /** The last merge of its slots. */
   merge: lackable(since(3, optional(merge), undefined), undefined),
@@ -221,7 +226,7 @@ export const shardExpectation = struct({
 });
 export type ShardExpectation = ValueOf<typeof shardExpectation>;
 
-/** Serving, being drained, fenced by decision, or removed for good. */
+/** Serving, being drained, fenced by decision, or removed permanently. */
 export type NodeState = "ACTIVE" | "DRAINING" | "FENCED" | "GONE";
 export const nodeState = word<NodeState>(["ACTIVE", "DRAINING", "FENCED", "GONE"]);
 
@@ -260,7 +265,7 @@ export function withoutMember(members: readonly Member[], member: Member): reado
   return members.filter((one) => !sameMember(one, member));
 }
 
-/** All members that have a copy or are about to get one: primary, backups, joining. */
+/** All members that have a replica or are about to get one: primary, backups, joining. */
 export function copiesOf(shard: Shard): readonly Member[] {
   const primary = shard.primary === undefined ? [] : [shard.primary];
   return [...primary, ...shard.backups, ...shard.joining];
@@ -277,7 +282,7 @@ export function followersOf(shard: Shard): readonly Member[] {
   return shard.followers ?? [];
 }
 
-/** All members that receive the shard's records: its copies and its followers. */
+/** All members that receive the shard's records: primary, backups, joining and read replicas. */
 export function holdersOf(shard: Shard): readonly Member[] {
   return shard.followers === undefined ? copiesOf(shard) : [...copiesOf(shard), ...shard.followers];
 }

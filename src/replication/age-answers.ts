@@ -21,8 +21,8 @@ export class AgeAnswers {
 
   /**
    * Answers a node's question.
-   * @param positions of all shards that this process serves and the node has copies of, read after
-   * the question arrived
+   * @param positions of all shards that this process serves and the node has replicas of, read
+   * after the question arrived
    */
   answer(
     asker: NodeId,
@@ -66,8 +66,8 @@ function rowOf(
 }
 
 /**
- * The shards that this answer no longer confirms. The asker must hear of them: otherwise it would
- * count later answers as proofs of a position that another primary has left behind ⚑.
+ * The shards that this answer no longer confirms. The requester must be notified: otherwise it
+ * would count later answers as proofs of a position that another primary has left behind ⚑.
  */
 function endedIn(sent: Map<ShardId, SentPosition>, number: number, heard: number): ShardPosition[] {
   const ended: ShardPosition[] = [];

@@ -8,7 +8,7 @@ import type { AgeAnswer, AgeQuestion, ShardPosition } from "./age-message.js";
 /** When a question was sent, by both clocks of the asker. */
 export type AskedAt = { readonly now: Instant; readonly wall: number };
 
-/** A copy that has reached the primary's position is as new as the question was. */
+/** A replica that has reached the primary's position is current as of the time of the request. */
 export type AgeProof = {
   readonly epoch: Epoch;
   readonly askedAt: AskedAt;
@@ -32,7 +32,9 @@ type Closed = AgeProof & { readonly last: Sequence };
 type Row = {
   readonly source: Source;
   readonly position: TimedPosition;
-  /** Proofs of earlier positions, oldest first: the copy may not have reached a later one yet. */
+  /**
+   * Proofs of earlier positions, oldest first: the replica may not have reached a later one yet.
+   */
   readonly older: readonly Closed[];
 };
 
@@ -40,7 +42,7 @@ type Row = {
 const olderMax = 16;
 const none: readonly Closed[] = [];
 
-/** The proofs of all copies of one process. */
+/** The proofs of all replicas of one process. */
 export class AgeProofs {
   readonly #sources = new Map<NodeId, Source>();
   readonly #rows = new Map<ShardId, Row>();
@@ -70,8 +72,8 @@ export class AgeProofs {
   }
 
   /**
-   * The newest proof that the copy of a shard has reached; undefined = none.
-   * @param has whether the copy has everything up to a sequence of an epoch
+   * The newest proof that the replica of a shard has reached; undefined = none.
+   * @param has whether the replica has everything up to a sequence of an epoch
    */
   of(shard: ShardId, has: (epoch: Epoch, last: Sequence) => boolean): AgeProof | undefined {
     const row = this.#rows.get(shard);
@@ -83,7 +85,7 @@ export class AgeProofs {
     return older.findLast(({ epoch, last }) => has(epoch, last));
   }
 
-  /** Forgets shards without a copy here. */
+  /** Forgets shards without a replica here. */
   retain(isHere: (shard: ShardId) => boolean): void {
     for (const shard of this.#rows.keys()) if (!isHere(shard)) this.#rows.delete(shard);
   }
@@ -119,7 +121,7 @@ function closed({ position, source, older }: Row): readonly Closed[] {
 
 /**
  * How old the data behind a proof is at most, in milliseconds. While a machine is suspended, only
- * its wall clock goes on ⚑.
+ * its wall clock advances ⚑.
  * @param slackMs by how much the two clocks may differ without a suspension
  */
 export function ageOf({ askedAt }: AgeProof, present: AskedAt, slackMs: number): number {

@@ -7,7 +7,7 @@ import type { NodeId, ShardId } from "../model/ids.js";
 export type CatchUpPace = {
   /** For a catch-up that begins: many shards may begin at once. */
   readonly first: number;
-  /** While nobody is disturbed. */
+  /** While no other work is slowed down. */
   readonly most: number;
   /** Under strain: a move must end some time. */
   readonly least: number;

@@ -12,13 +12,13 @@ import type { Outbox } from "./outbox.js";
 import type { CopyProgress } from "./progress.js";
 import type { ShardCopy } from "./shard-copy.js";
 
-/** Walk chunks in flight to one copy: two keep it busy while it installs one. */
+/** Walk chunks in flight to one replica: two keep it busy while it installs one. */
 const chunksInFlightMax = 2;
 
 /** The memory of every chunk: a message is encoded before `send` returns (ADR 37). */
 const room = new Uint8Array(2 * limits.catchUpChunkBytes);
 
-/** Bytes of tables that a copy accepts: far above what the limits of their parts allow. */
+/** Bytes of tables that a replica accepts: far above what the limits of their parts allow. */
 const tablesBytesMax = 1024 * 1024 * 1024;
 
 export type CatchUpContext = {
@@ -60,7 +60,7 @@ export function sendTables(progress: CopyProgress, context: CatchUpContext, full
 
 /**
  * Sends chunks of the walk while few are in flight and the pacer allows. Call it only after the
- * copy was sent every record: a chunk belongs at the present end of the stream.
+ * replica was sent every record: a chunk belongs at the present end of the stream.
  */
 export function sendChunks(progress: CopyProgress, context: CatchUpContext): void {
   const { copy, outbox, head, time, now, chunkBytes, pacer } = context;
@@ -92,7 +92,7 @@ function sentAhead({ sentAhead: hashes }: CopyProgress): HeldRange | undefined {
 
 /**
  * The next of the hottest items that still exist, until about `chunkBytes` are exceeded. The chunk
- * also walks over one hash, or nobody would notice its loss.
+ * also walks over one hash, so that its loss is detected.
  */
 function takeHottest(
   progress: CopyProgress,
@@ -108,7 +108,7 @@ function takeHottest(
   return { items, skipped: [], to: from + 1 };
 }
 
-/** Joins the parts of a table export at a copy; parts of one export arrive in order. */
+/** Joins the parts of a table export at a replica; parts of one export arrive in order. */
 export class TablesAssembly {
   #at: Sequence | undefined;
   #bytes = new Uint8Array(0);

@@ -35,14 +35,14 @@ export type ReplicationFrame = {
   readonly to: Incarnation;
   /** The fraction of their shares that shards may fill, by the sender's memory; 0 to 1. */
   readonly allowance: number;
-  /** Its place in the sender's stream to that process; 0 = each copy answers for itself. */
+  /** Its place in the sender's stream to that process; 0 = each replica answers for itself. */
   readonly number?: number | undefined;
   /** To frames that went the other way. */
   readonly answer?: Answer | undefined;
   readonly messages: readonly ReplicationMessage[];
 };
 
-/** Is told of items that a message is read without; see model/invalid-items.ts. */
+/** Is notified of invalid items that were dropped while decoding; see model/invalid-items.ts. */
 export type OnDropped = (shard: ShardId, items: number) => void;
 const unreported: OnDropped = () => undefined;
 
@@ -138,7 +138,7 @@ export function decodeFrame(
   onDropped = unreported,
 ): ReplicationFrame {
   const view = viewOf(payload);
-  // Whoever keeps a part copies it by `slice`, which in a Buffer copies nothing.
+  // Callers copy what they retain with `slice`, which would not copy if this were a Buffer.
   const bytes = bytesIn(view, 0, payload.length);
   const reader = new Reader(bytes);
   const plain = new PlainReader(bytes, view, items);

@@ -5,9 +5,9 @@ import { type Duration, type Instant, isSameBeat } from "../base/time.js";
 import type { Incarnation, NodeId } from "../model/ids.js";
 import type { Member } from "../model/shard-map.js";
 
-/** A process with resting copies gets one heartbeat for all of them in so many milliseconds. */
+/** A process with idle replicas gets one heartbeat for all of them in so many milliseconds. */
 export const contactMs: Duration = 1000;
-/** Every resting copy gets a heartbeat of its own after so many milliseconds, for its clock. */
+/** Every idle replica gets a heartbeat of its own after so many milliseconds, for its clock. */
 const ownMs: Duration = 5000;
 
 type Contact = {
@@ -31,7 +31,7 @@ export class Contacts {
     contact.silentSince ??= now;
   }
 
-  /** The process has answered for any of its copies. */
+  /** The process has answered for any of its replicas. */
   heard({ node, incarnation }: Member): void {
     const contact = this.#of(node, incarnation);
     if (contact !== undefined) contact.silentSince = undefined;
@@ -43,8 +43,8 @@ export class Contacts {
   }
 
   /**
-   * Whether a copy to which nothing was sent since `sentAt` may go on resting: others on its node
-   * were asked lately, and answered.
+   * Whether a replica to which nothing was sent since `sentAt` may skip its heartbeat: others on
+   * its node were asked lately, and answered.
    */
   mayRest(
     { node, incarnation }: Member,
@@ -55,9 +55,9 @@ export class Contacts {
     const contact = this.#of(node, incarnation);
     if (contact === undefined) return false;
     const { askedAt, silentSince } = contact;
-    // If it is silent, every copy has to show for itself whether it is there.
+    // If the node is unresponsive, each replica needs its own heartbeat.
     if (silentSince !== undefined && now - silentSince > everyMs) return false;
-    // Copies whose own turn has come join the heartbeat that leaves just now.
+    // Replicas whose own turn has come join the heartbeat that leaves just now.
     if (askedAt === now) return now - sentAt < ownMs;
     // Beside a busy shard, there may be no heartbeat to join.
     return isSameBeat(askedAt, now, contactMs) && now - sentAt < ownMs + contactMs;

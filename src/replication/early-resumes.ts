@@ -6,16 +6,16 @@ import { after, type Duration, type Instant } from "../base/time.js";
 import { type Member, sameMember } from "../model/shard-map.js";
 import type { Resume } from "./message.js";
 
-/** Copies that may wait: more than join a shard at the same time. */
+/** Replicas that may wait: more than join a shard at the same time. */
 const waitingMax = 16;
 
 type Early = { readonly from: Member; readonly resume: Resume; readonly until: Instant };
 
-/** The latest report of each process that is no copy yet. */
+/** The latest report of each process that is not yet a known replica. */
 export class EarlyResumes {
   #waiting: readonly Early[] = [];
 
-  /** Keeps a report for so long; the copy repeats it then. False = there is no room. */
+  /** Keeps a report for so long; the replica repeats it then. False = there is no room. */
   keep(from: Member, resume: Resume, now: Instant, keptMs: Duration): boolean {
     const others = this.#waiting.filter((one) => now < one.until && !sameMember(one.from, from));
     if (others.length >= waitingMax) return false;
@@ -23,7 +23,7 @@ export class EarlyResumes {
     return true;
   }
 
-  /** The reports of those that are copies now. The others wait on. */
+  /** The reports of those that are replicas now. The others wait on. */
   take(isCopy: (member: Member) => boolean, now: Instant): readonly Early[] {
     if (this.#waiting.length === 0) return this.#waiting;
     const present = this.#waiting.filter(({ until }) => now < until);

@@ -27,16 +27,16 @@ import type { RecordRun } from "./replication-log.js";
 import type { ResolvedSettings } from "./settings.js";
 import type { ShardCopy } from "./shard-copy.js";
 
-/** Records per append message: limits the time a copy spends on one. */
+/** Records per append message: limits the time a replica spends on one. */
 const recordsPerAppendMax = 1024;
 const noRecords: StreamRecords = [];
 
-/** Milliseconds without progress after which a copy that passes records on counts as lost. */
+/** Milliseconds without progress after which a replica that passes records on counts as lost. */
 const relayMsMax = 1000;
 /** Milliseconds for which its receiver then gets the stream from the primary itself. */
 const directMs = 10_000;
 
-/** Items sent to a new copy before the walk; finding them takes a fraction of a millisecond. */
+/** Items sent to a new replica before the walk; finding them takes a fraction of a millisecond. */
 const hottestMax = 4096;
 
 export type FeederOptions = {
@@ -51,7 +51,7 @@ export type FeederOptions = {
   readonly regionOf: (member: Member) => string | undefined;
 };
 
-/** Feeds the copies of one epoch. */
+/** Feeds the replicas of one epoch. */
 export class Feeder {
   readonly #copy: ShardCopy;
   readonly #outbox: Outbox;
@@ -60,7 +60,7 @@ export class Feeder {
   readonly #contacts: Contacts;
   readonly #acked: () => Sequence;
   readonly #regionOf: FeederOptions["regionOf"];
-  /** The least position of copies that have not reported yet but may be promoted. */
+  /** The least position of replicas that have not reported yet but may be promoted. */
   readonly #inherited: Sequence;
   #copies: readonly CopyProgress[] = [];
   #shard: Shard;
@@ -78,14 +78,14 @@ export class Feeder {
     this.#regionOf = options.regionOf;
   }
 
-  /** All copies except the primary's. */
+  /** All replicas except the primary's. */
   all(): readonly CopyProgress[] {
     return this.#copies;
   }
 
   /**
-   * Every copy has all records up to here that the log may still send it. A copy that the log has
-   * left behind does not count: it gets all items again.
+   * Every replica has all records up to here that the log may still send it. A replica that the log
+   * has left behind does not count: it gets all items again.
    */
   settled(): Sequence {
     const { log, sweepable } = this.#copy;
@@ -96,7 +96,7 @@ export class Feeder {
     return settled;
   }
 
-  /** Whether a copy lacks something that it may be sent. */
+  /** Whether a replica lacks something that it may be sent. */
   get isFeeding(): boolean {
     const { end } = this.#copy.log;
     for (const { fed, next, state } of this.#copies) {
@@ -105,19 +105,19 @@ export class Feeder {
     return false;
   }
 
-  /** Whether every copy has everything, and has said so. */
+  /** Whether every replica has everything, and has said so. */
   get isLevel(): boolean {
     for (const progress of this.#copies) if (!this.#isLevel(progress)) return false;
     return true;
   }
 
-  /** This process's progress; undefined if the shard's record names no such copy (I15). */
+  /** This process's progress; undefined if the shard's record names no such replica (I15). */
   progressOf(member: Member): CopyProgress | undefined {
     for (const progress of this.#copies) if (sameMember(progress.member, member)) return progress;
     return undefined;
   }
 
-  /** Follows the record's lists. Returns the members that are no copies any more. */
+  /** Follows the record's lists. Returns the members that are no longer replicas. */
   configure(shard: Shard, now: Instant): readonly Member[] {
     this.#shard = shard;
     const before = this.#copies;
@@ -141,7 +141,7 @@ export class Feeder {
     return progress.confirmed || lately;
   }
 
-  /** Continues from the copy's position, by stream or by rewind. False = it needs everything. */
+  /** Continues from the replica's position, by stream or by rewind. False = it needs everything. */
   goOn(progress: CopyProgress, resume: Resume): boolean {
     const copy = this.#copy;
     if (resume.full) return false;
@@ -169,8 +169,8 @@ export class Feeder {
   }
 
   /**
-   * Sends everything: tables now, then the walk. The copy must be in no in-sync set.
-   * @param hasItems the copy was complete once, and will name what it has
+   * Sends everything: tables now, then the walk. The replica must be in no in-sync set.
+   * @param hasItems the replica was complete once, and will name what it has
    */
   beginFull(progress: CopyProgress, hasItems: boolean, now: Instant): void {
     progress.state = "walking";
@@ -185,12 +185,12 @@ export class Feeder {
     sendTables(progress, this.contextOf(progress, now), true);
   }
 
-  /** Makes copies acknowledge at once what they would acknowledge at their next tick. */
+  /** Makes replicas acknowledge at once what they would acknowledge at their next tick. */
   askForAcks(): void {
     this.#isAckAwaited = true;
   }
 
-  /** Sends everything that the copies may be sent now. */
+  /** Sends everything that the replicas may be sent now. */
   pump(now: Instant): void {
     const isAckAwaited = this.#isAckAwaited;
     this.#isAckAwaited = false;
@@ -205,7 +205,10 @@ export class Feeder {
     }
   }
 
-  /** Sends a heartbeat to copies that were sent nothing for a while, unless they rest. */
+  /**
+   * Sends a heartbeat to replicas that were sent nothing for a while, unless their node's heartbeat
+   * covers them.
+   */
   beat(now: Instant): void {
     const { heartbeatMs } = this.#settings();
     for (const progress of this.#copies) {
@@ -247,7 +250,7 @@ export class Feeder {
     const { log } = this.#copy;
     if (progress.next === log.end) return;
     const relay = this.#relayOf(progress, now);
-    // What is sent directly would overtake what is on its way through another copy.
+    // What is sent directly would overtake what is on its way through another replica.
     if (relay === undefined && progress.awaitsRelay) return;
     while (progress.next < log.end) {
       if (this.#hasLargeRecord(progress)) {
@@ -261,7 +264,7 @@ export class Feeder {
       else if (records !== undefined) this.#sendAppend(progress, now, records, previous);
       else {
         // Nothing is in flight, so there is room; then the log no longer has the next record. The
-        // copy must report its position again.
+        // replica must report its position again.
         if (progress.inFlightBytes === 0) progress.state = "probing";
         return;
       }
@@ -301,8 +304,8 @@ export class Feeder {
   }
 
   /**
-   * Another copy in a follower's region that was sent everything just now. It passes the records
-   * on, so that they cross the ocean once.
+   * Another replica in a follower's region that was sent everything just now. It passes the records
+   * on, so that they cross regions only once.
    */
   #relayOf(progress: CopyProgress, now: Instant): CopyProgress | undefined {
     if (!progress.isFollower || progress.state !== "streaming") return undefined;
@@ -316,7 +319,7 @@ export class Feeder {
     });
   }
 
-  /** Lets `relay` pass the records on that were taken for a copy. */
+  /** Lets `relay` pass the records on that were taken for a replica. */
   #sendBy(relay: CopyProgress, progress: CopyProgress, previous: Sequence, now: Instant): void {
     progress.noteAsked(now);
     progress.relayed = progress.sent;
@@ -332,9 +335,7 @@ export class Feeder {
     });
   }
 
-  /**
-   * When nothing comes of what a relay was told, the copy learns what it lacks, and asks for it.
-   */
+  /** If a relay fails to deliver, the replica is told what it lacks, and requests it. */
   #replaceRelay(progress: CopyProgress, now: Instant): void {
     if (!progress.awaitsRelay || !progress.overdue(this.#copy.last, relayMsMax, now)) return;
     progress.directUntil = after(now, directMs);
@@ -343,7 +344,7 @@ export class Feeder {
     this.#sendAppend(progress, now);
   }
 
-  /** The next records for one message, as many as the copy's window allows. */
+  /** The next records for one message, as many as the replica's window allows. */
   #takeRecords(progress: CopyProgress): RecordRun | undefined {
     const room = this.#settings().inFlightBytesMax - progress.inFlightBytes;
     if (room <= 0 && progress.inFlightBytes > 0) return undefined;
@@ -362,7 +363,7 @@ export class Feeder {
     progress.noteAsked(now);
     this.#contacts.asked(progress.member, now);
     progress.ackedSent = this.#acked();
-    // A copy that waits for its relay lacks nothing yet.
+    // A replica that waits for its relay lacks nothing yet.
     const sent = progress.awaitsRelay ? progress.received : progress.sent;
     this.#outbox.send(progress.member, {
       kind: "append",

@@ -14,7 +14,7 @@ const heldMessagesMax = 16;
 
 type Held = { readonly from: Member; readonly message: ReplicationMessage };
 
-/** The highest epoch a copy has seen in the shard's records. */
+/** The highest epoch a replica has seen in the shard's records. */
 export class Fence {
   #epoch = 0 as Epoch;
   #held: Held[] = [];

@@ -17,7 +17,7 @@ import {
 } from "../model/shard-map.js";
 import type { InSyncProposal } from "./ready.js";
 
-/** A copy whose acks are needed although it has not been proposed yet. */
+/** A replica whose acks are needed although it has not been proposed yet. */
 type Candidate = {
   readonly member: Member;
   /** The last sequence when it began to count: an ack of it covers everything acked before. */
@@ -33,13 +33,13 @@ type Unresolved = {
   repeatAt: Instant;
 };
 
-/** A copy that the leader wants dropped: not added again until then, so that it can go. */
+/** A replica that the leader wants dropped: not added again until then, so that it can go. */
 type Excluded = { readonly member: Member; readonly until: Instant };
 
 export type InSyncView = {
-  /** The sequence a copy has acked; `noSequence` = not at this epoch, or not complete. */
+  /** The sequence a replica has acked; `noSequence` = not at this epoch, or not complete. */
   readonly ackedBy: (member: Member) => Sequence;
-  /** Whether a copy was silent or stuck for too long, or must be removed to be rebuilt. */
+  /** Whether a replica was silent or stuck for too long, or must be removed to be rebuilt. */
   readonly lagging: (member: Member) => boolean;
   /** False while the shard is being handed over. */
   readonly mayAdd: boolean;
@@ -86,7 +86,7 @@ export class InSyncSet {
     return this.#unresolved !== undefined;
   }
 
-  /** Whether no copy is about to enter or to leave. */
+  /** Whether no replica is about to enter or to leave. */
   get isSettled(): boolean {
     return !this.unresolved && this.#candidates.length + departedOf(this.#shard).length === 0;
   }
@@ -100,7 +100,7 @@ export class InSyncSet {
       this.#unresolved = undefined;
     }
     this.#candidates = this.#candidates.filter(({ member }) => !hasMember(shard.inSync, member));
-    // A copy dropped since may join again, and must count then.
+    // A replica dropped since may join again, and must count then.
     const copies = copiesOf(shard);
     this.#excluded = this.#excluded.filter(({ member }) => hasMember(copies, member));
   }
@@ -115,12 +115,12 @@ export class InSyncSet {
     return this.mayBePromoted(member) || this.isCandidate(member);
   }
 
-  /** Whether a set with this member is or may yet be committed: it must keep its copy. */
+  /** Whether a set with this member is or may yet be committed: it must keep its replica. */
   mayBePromoted(member: Member): boolean {
     return hasMember(this.committed, member) || hasMember(this.#proposed(), member);
   }
 
-  /** Whether the copy counts ahead of a proposal. */
+  /** Whether the replica counts ahead of a proposal. */
   isCandidate(member: Member): boolean {
     for (const one of this.#candidates) if (sameMember(one.member, member)) return true;
     return false;
@@ -128,7 +128,7 @@ export class InSyncSet {
 
   /**
    * Removes this member and does not add it again before `until`. The leader repeats its request
-   * while it holds, and may withdraw it when another copy is lost.
+   * while it holds, and may withdraw it when another replica is lost.
    */
   exclude(member: Member, until: Instant): void {
     const others = this.#excluded.filter((one) => !sameMember(one.member, member));
@@ -136,14 +136,14 @@ export class InSyncSet {
     this.dropCandidate(member);
   }
 
-  /** Begins to count a copy that has nearly caught up. */
+  /** Begins to count a replica that has nearly caught up. */
   addCandidate(member: Member, last: Sequence): void {
     if (this.needs(member) || this.#isExcluded(member)) return;
     this.#candidates.push({ member, bar: last });
     this.#needed = undefined;
   }
 
-  /** Stops counting a copy ahead of a proposal; a proposed one still counts. */
+  /** Stops counting a replica ahead of a proposal; a proposed one still counts. */
   dropCandidate(member: Member): void {
     this.#candidates = this.#candidates.filter((one) => !sameMember(one.member, member));
     this.#needed = undefined;

@@ -8,7 +8,7 @@ import type { Kept } from "./message.js";
 /** How long the primary waits for the next names. Later it sends all items. */
 const patienceMs: Duration = 1000;
 
-/** The items that one copy named and still needs. */
+/** The items that one replica named and still needs. */
 export class KeptItems {
   readonly #ranges: (HeldRange & { readonly from: number })[] = [];
   #until: Instant;

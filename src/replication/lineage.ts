@@ -8,7 +8,7 @@ import { streamSequence } from "../model/sequence.js";
 import type { Merge } from "../model/shard-map.js";
 import type { StorePast } from "../model/shard-store.js";
 
-/** One epoch of a shard's history, as this copy has it. */
+/** One epoch of a shard's history, as this replica has it. */
 const lineageEntry = struct({
   epoch: counter<Epoch>(),
   /** The sequence of its EPOCH record. */
@@ -18,15 +18,15 @@ const lineageEntry = struct({
 });
 export type LineageEntry = ValueOf<typeof lineageEntry>;
 
-/** All epochs of a copy, oldest first; empty for a copy that holds nothing. */
+/** All epochs of a replica, oldest first; empty for a replica that holds nothing. */
 export const lineage = list(lineageEntry);
 export type Lineage = ValueOf<typeof lineage>;
 
-/** A lineage and the copy's position in its last epoch. */
+/** A lineage and the replica's position in its last epoch. */
 export type LineagePoint = { readonly lineage: Lineage; readonly last: Sequence };
 
 /**
- * The greatest sequence up to which both copies hold the same records; undefined if they share no
+ * The greatest sequence up to which both replicas hold the same records; undefined if they share no
  * epoch. An epoch has one primary and one beginning, so an equal epoch means an equal past.
  */
 export function lastCommon(a: LineagePoint, b: LineagePoint): Sequence | undefined {
@@ -43,8 +43,8 @@ export function lastCommon(a: LineagePoint, b: LineagePoint): Sequence | undefin
 }
 
 /**
- * Up to which sequence this copy has the reader's records, if the reader got everything up to
- * `sequence` from the primary of `epoch`; undefined if this copy's past lacks that epoch.
+ * Up to which sequence this replica has the reader's records, if the reader got everything up to
+ * `sequence` from the primary of `epoch`; undefined if this replica's past lacks that epoch.
  */
 export function sharedWithReader(
   copy: LineagePoint,
@@ -83,7 +83,7 @@ export function isLost(lineage: Lineage, sequence: Sequence): boolean {
 
 /**
  * The sequences that {@link isLost} is true for, where any of them can have been given out. After a
- * hand-over there are none.
+ * handover there are none.
  */
 export function lostRanges(
   lineage: Lineage,
@@ -97,7 +97,7 @@ export function lostRanges(
   });
 }
 
-/** The last sequence of the epoch at `index` that this copy has. */
+/** The last sequence of the epoch at `index` that this replica has. */
 function endOf(point: LineagePoint, index: number): Sequence {
   return point.lineage[index + 1]?.inherited ?? point.last;
 }

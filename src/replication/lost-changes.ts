@@ -10,7 +10,7 @@ import type { ShardCopy } from "./shard-copy.js";
 /** Beyond this many, whole namespaces are invalidated instead. */
 const changesMax = 10_000;
 
-/** The changes of this copy after `common`, as the invalidations that they amount to. */
+/** The changes of this replica after `common`, as the invalidations that they amount to. */
 export function lostChanges(copy: ShardCopy, common: Sequence): readonly DataRecord[] {
   const byKey = new Map<string, DataRecord>();
   const isWhole = copy.log.indexAfter(common) !== undefined;
@@ -25,7 +25,7 @@ export function lostChanges(copy: ShardCopy, common: Sequence): readonly DataRec
   return copy.store.namespaces().map(({ id }) => ({ kind: "invalidate-namespace", namespace: id }));
 }
 
-/** The rest of a change whose value is lost: nobody may keep the value before it. */
+/** The invalidation that replaces a change whose value is lost: the older value is stale. */
 function invalidationOf(record: DataRecord): DataRecord | undefined {
   switch (record.kind) {
     case "set":
@@ -43,8 +43,8 @@ function invalidationOf(record: DataRecord): DataRecord | undefined {
 }
 
 /**
- * Whether a named change still concerns this copy: its namespace was not deleted meanwhile, and its
- * key not loaded anew.
+ * Whether a named change still concerns this replica: its namespace was not deleted meanwhile, and
+ * its key not reloaded.
  */
 export function isStillMissing(
   record: DataRecord,

@@ -43,20 +43,20 @@ export const messageHead = struct({
   shard: within<ShardId>(0, limits.shardsMax - 1),
   epoch: counter<Epoch>(),
   /**
-   * Counts the resumes of the copy that the message concerns; 0 from a primary that knows none yet.
-   * Messages of an earlier round are stale: a late answer must neither empty a copy that has since
-   * become in-sync nor count as an acknowledgement.
+   * Counts the resumes of the replica that the message concerns; 0 from a primary that knows none
+   * yet. Messages of an earlier round are stale: a late answer must neither empty a replica that
+   * has since become in-sync nor count as an acknowledgement.
    */
   round: counter(),
 });
 export type MessageHead = ValueOf<typeof messageHead>;
 
-/** Primary → copy: the records that follow `previous`; without records it is a heartbeat. */
+/** Primary → replica: the records that follow `previous`; without records it is a heartbeat. */
 export type Append = MessageHead & {
   readonly kind: "append";
   readonly previous: Sequence;
   readonly records: StreamRecords;
-  /** How far the walk was sent before this message; `walkEnd` for a complete copy. */
+  /** How far the walk was sent before this message; `walkEnd` for a complete replica. */
   readonly walked: number;
   /** Every member that an acknowledgement needs has everything up to here. */
   readonly acked: Sequence;
@@ -64,7 +64,7 @@ export type Append = MessageHead & {
   readonly time: ShardTime;
 };
 
-/** The sequence at which a copy stands after the message. */
+/** The sequence at which a replica stands after the message. */
 export function lastOf({ records, previous }: Append): Sequence {
   if (records.length === 0) return previous;
   return "last" in records ? records.last : (records[records.length - 1]?.sequence ?? previous);
@@ -78,13 +78,15 @@ export type Answer = {
   readonly exceptions: readonly number[];
 };
 
-/** Copy → primary: what the copy has, cumulative; for all that no {@link Answer} stands for. */
+/**
+ * Replica → primary: what the replica has, cumulative; for all that no {@link Answer} stands for.
+ */
 export type Ack = MessageHead & {
   readonly kind: "ack";
   readonly sequence: Sequence;
-  /** Received and set aside by a rewinding copy; for flow control only, promises nothing. */
+  /** Received and set aside by a rewinding replica; for flow control only, promises nothing. */
   readonly staged: Sequence;
-  /** The copy's cursor in its walk; `walkEnd` when it is complete. */
+  /** The replica's cursor in its walk; `walkEnd` when it is complete. */
   readonly cursor: number;
 };
 
@@ -92,10 +94,10 @@ const head = messageHead.fields;
 const time = counter<ShardTime>();
 export const walkCursor = within(0, walkEnd);
 
-/** A key that a rewinding copy asks for. */
+/** A key that a rewinding replica asks for. */
 const rewindName = struct({
   name: keyName,
-  /** This copy overwrote it as the deposed primary, with a set it may have acked alone. */
+  /** This replica overwrote it as the deposed primary, with a set it may have acked alone. */
   lost: flag,
 });
 export type RewindName = ValueOf<typeof rewindName>;
@@ -103,7 +105,9 @@ export type RewindName = ValueOf<typeof rewindName>;
 /** All kinds except append and ack, which are hot and have the first numbers. */
 export const rareMessage = union(
   {
-    /** Copy → primary: the copy's position; asks for what follows. Repeated until answered. */
+    /**
+     * Replica → primary: the replica's position; asks for what follows. Repeated until answered.
+     */
     resume: struct({
       ...head,
       lineage,
@@ -111,24 +115,26 @@ export const rareMessage = union(
       cursor: walkCursor,
       /** While rewinding: how much of the stream is set aside, to continue from there; else 0. */
       staged: streamSequence,
-      /** The copy cannot continue from its position (log too short, staging too large). */
+      /** The replica cannot continue from its position (log too short, staging too large). */
       full: flag,
     }),
-    /** Primary → copy: you hold records after `common` that this lineage lacks; rewind. */
+    /** Primary → replica: you hold records after `common` that this lineage lacks; rewind. */
     diverged: struct({
       ...head,
       /** Both hold the same up to here. */
       common: streamSequence,
     }),
-    /** Copy → primary: asks for the values of these keys, and finally for the tables. */
+    /** Replica → primary: asks for the values of these keys, and finally for the tables. */
     "rewind-fetch": struct({
       ...head,
-      /** Index of the first of `names` among all that the copy asks for. */
+      /** Index of the first of `names` among all that the replica asks for. */
       offset: counter(),
       /** Empty = all keys are answered; send the tables. */
       names: list(rewindName),
     }),
-    /** Primary → copy: answers for the first of the requested names; undefined = no such item. */
+    /**
+     * Primary → replica: answers for the first of the requested names; undefined = no such item.
+     */
     "rewind-answer": struct({
       ...head,
       offset: counter(),
@@ -136,7 +142,7 @@ export const rareMessage = union(
       at: streamSequence,
       answers: list(optional(itemCopy)),
     }),
-    /** Primary → copy: a part of the tables; begins a full catch-up, or ends a rewind. */
+    /** Primary → replica: a part of the tables; begins a full catch-up, or ends a rewind. */
     tables: struct({
       ...head,
       /** True: discard everything and start a new walk. False: they end a rewind's answers. */
@@ -150,7 +156,7 @@ export const rareMessage = union(
       total: counter(),
       bytes,
     }),
-    /** Primary → copy: the items at hashes [from, to), read at this point of the stream. */
+    /** Primary → replica: the items at hashes [from, to), read at this point of the stream. */
     chunk: struct({
       ...head,
       at: streamSequence,
@@ -159,7 +165,7 @@ export const rareMessage = union(
       time,
       items: itemRun,
     }),
-    /** Copy → primary: its items at hashes [from, to) from before the catch-up. */
+    /** Replica → primary: its items at hashes [from, to) from before the catch-up. */
     kept: struct({
       ...head,
       from: walkCursor,
@@ -172,7 +178,7 @@ export const rareMessage = union(
         }),
       ),
     }),
-    /** Primary → copy: like a chunk, but without the named items that are still the same. */
+    /** Primary → replica: like a chunk, but without the named items that are still the same. */
     changes: struct({
       ...head,
       at: streamSequence,
@@ -180,19 +186,19 @@ export const rareMessage = union(
       to: walkCursor,
       time,
       items: itemRun,
-      /** Hashes of the items that the copy keeps. */
+      /** Hashes of the items that the replica keeps. */
       kept: list(bits32),
     }),
     /**
-     * Primary → copy: this epoch's past lacks what you have after `common`. Name it before you give
-     * it up. Only since a follower took over a shard, in cluster version 2.
+     * Primary → replica: this epoch's history lacks your records after `common`. List them before
+     * you discard them. Only since a follower took over a shard, in cluster version 2.
      */
     "name-lost": struct({ ...head, common: streamSequence }),
-    /** Copy → primary: these changes, as invalidations to be logged again. */
+    /** Replica → primary: these changes, as invalidations to be logged again. */
     lost: struct({ ...head, common: streamSequence, records: list(dataRecord) }),
     /**
-     * Primary → copy: pass the records after `previous` up to `last`, which you have, on to another
-     * copy of your region. Only to followers, so in cluster version 2.
+     * Primary → replica: pass the records after `previous` up to `last`, which you have, on to
+     * another replica of your region. Only to followers, so in cluster version 2.
      */
     relay: struct({
       ...head,
@@ -204,7 +210,7 @@ export const rareMessage = union(
       acked: streamSequence,
       time,
     }),
-    /** Primary → copy: a part of the record after `previous`. Only in cluster version 4. */
+    /** Primary → replica: a part of the record after `previous`. Only in cluster version 4. */
     "record-part": struct({
       ...head,
       previous: streamSequence,
@@ -215,7 +221,7 @@ export const rareMessage = union(
       bytes,
       time,
     }),
-    /** Copy → primary: it has so many bytes of that record. Only for flow control. */
+    /** Replica → primary: it has so many bytes of that record. Only for flow control. */
     "part-ack": struct({ ...head, sequence: streamSequence, received: counter() }),
   },
   2,

@@ -32,11 +32,11 @@ import { answerFetch } from "./rewind-answer.js";
 import type { ResolvedSettings } from "./settings.js";
 import type { ShardCopy } from "./shard-copy.js";
 
-/** A copy that lacks at most this many records begins to count towards the in-sync set. */
+/** A replica that lacks at most this many records begins to count towards the in-sync set. */
 const candidateLagMax = 256;
 /**
- * Milliseconds without a tick that may count as silence of the copies: more than a node at rest
- * lets pass.
+ * The longest gap between ticks, in milliseconds, that counts towards replica timeouts. It exceeds
+ * the tick interval of an idle node.
  */
 const pauseMsMin = 150;
 /** The least time between two TIME records that the tick logs. */
@@ -110,7 +110,7 @@ export class Primary {
     return this.#acked;
   }
 
-  /** No copy will ask again for a record up to here. */
+  /** No replica will ask again for a record up to here. */
   get settled(): Sequence {
     return this.#feeder.settled();
   }
@@ -134,12 +134,12 @@ export class Primary {
     return this.#releasing !== undefined;
   }
 
-  /** Whether a copy lacks something that it may be sent. */
+  /** Whether a replica lacks something that it may be sent. */
   get isFeeding(): boolean {
     return this.#feeder.isFeeding;
   }
 
-  /** Whether nothing is under way: every copy has everything, and the set stays as it is. */
+  /** Whether nothing is in progress: every replica has everything, and the set stays as it is. */
   get isAtRest(): boolean {
     return this.#releasing === undefined && this.#inSync.isSettled && this.#feeder.isLevel;
   }
@@ -182,7 +182,7 @@ export class Primary {
     if (now - this.#tendedAt >= tendMs) this.#tendInSync(now);
   }
 
-  /** This process ran at `now`, ticked or not. So a rest between ticks is not taken for a pause. */
+  /** Records that this process ran at `now`, so that idle time is not mistaken for a pause. */
   rest(now: Instant): void {
     this.#tickedAt = later(this.#tickedAt, now);
   }
@@ -195,7 +195,7 @@ export class Primary {
     this.#count();
   }
 
-  /** Removes this copy from the in-sync set and does not add it again for a while. */
+  /** Removes this replica from the in-sync set and does not add it again for a while. */
   shrink(member: Member, now: Instant): void {
     if (sameMember(member, this.#copy.self)) return;
     this.#inSync.exclude(member, after(now, this.#settings().inSyncTimeoutMs));
@@ -207,7 +207,7 @@ export class Primary {
     this.#feeder.askForAcks();
   }
 
-  /** Copies that have this sequence, this one included. */
+  /** Replicas that have this sequence, this one included. */
   achieved(sequence: Sequence): number {
     let count = this.#copy.last >= sequence ? 1 : 0;
     for (const { isFollower, complete, acked } of this.#feeder.all()) {
@@ -236,7 +236,7 @@ export class Primary {
     if (this.#inSync.isCandidate(from)) this.#tendInSync(now);
   }
 
-  /** Answers a copy that reports its position. */
+  /** Answers a replica that reports its position. */
   receiveResume(from: Member, resume: Resume, now: Instant): void {
     const progress = this.#feeder.progressOf(from);
     if (progress === undefined) {
@@ -263,8 +263,8 @@ export class Primary {
   }
 
   /**
-   * A copy that a new process has read from the disk fears an outage of the whole cluster until it
-   * gets a record, and a shard that is only read has none. A primary that fears one itself is about
+   * A replica restored from disk assumes an outage of the whole cluster until it receives a record,
+   * and a shard that is only read produces none. A primary that assumes an outage itself is about
    * to log that.
    */
   #endOutage(now: Instant): void {
@@ -273,8 +273,8 @@ export class Primary {
   }
 
   /**
-   * Asks a copy that was ahead of the follower which leads now for the changes that it has alone.
-   * They may have been acknowledged, so they must not be forgotten with that copy.
+   * Asks a replica that was ahead of this promoted read replica for the changes that only it has.
+   * They may have been acknowledged, so they must not be discarded with its data.
    */
   #mustNameLost(progress: CopyProgress, { lineage, last }: Resume): boolean {
     const { staleEpoch } = this.#shard;
@@ -287,7 +287,7 @@ export class Primary {
     return true;
   }
 
-  /** Logs the invalidations again that only a copy of a lost region had. */
+  /** Logs the invalidations again that only a replica of a lost region had. */
   receiveLost(from: Member, message: Lost, now: Instant): void {
     const progress = this.#feeder.progressOf(from);
     if (progress === undefined || message.round !== progress.round || progress.hasNamedLost) {
@@ -304,7 +304,7 @@ export class Primary {
     this.#outbox.note({ kind: "lost-keys-invalidated", by: from, count: records.length });
   }
 
-  /** Learns which items a copy has that is caught up in full. */
+  /** Receives the list of items that a replica already has, during a full resynchronization. */
   receiveKept(from: Member, message: Kept, now: Instant): void {
     const progress = this.#feeder.progressOf(from);
     if (progress?.kept === undefined || message.round !== progress.round) {
@@ -327,7 +327,7 @@ export class Primary {
     progress.noteHeard(now, isProgress);
   }
 
-  /** Answers a rewinding copy. */
+  /** Answers a rewinding replica. */
   receiveFetch(from: Member, fetch: RewindFetch, now: Instant): void {
     const progress = this.#feeder.progressOf(from);
     if (progress?.state !== "rewinding" || fetch.round !== progress.round) {
@@ -341,7 +341,7 @@ export class Primary {
       progress.noteHeard(now, true);
       return;
     }
-    // During a hand-over this copy may need new invalidations: log them until the release.
+    // During a handover this replica may need new invalidations: log them until the release.
     const invalidate = (records: readonly DataRecord[]) => this.#logAll(records, now);
     const answered = answerFetch(fetch, {
       ...context,
@@ -358,7 +358,7 @@ export class Primary {
     this.#count();
   }
 
-  /** Sends everything that the copies may be sent now. */
+  /** Sends everything that the replicas may be sent now. */
   pump(now: Instant): void {
     // Plain sets leave this for the end of their turn, and so does the journal.
     const isOwnTurn = this.#inSync.isAlone || this.#copy.store.durable.length > 0;
@@ -403,7 +403,7 @@ export class Primary {
     this.#copy.apply({ sequence, time: this.#copy.clock.now(now), record });
   }
 
-  /** Sends everything, once the copy is in no set that could promote it (PROTOCOL §6.5). */
+  /** Sends everything, once the replica is in no set that could promote it (PROTOCOL §6.5). */
   #catchUpInFull(progress: CopyProgress, { cursor, last }: Resume, now: Instant): void {
     this.#inSync.dropCandidate(progress.member);
     if (!this.#inSync.mayBePromoted(progress.member)) {
@@ -446,7 +446,7 @@ export class Primary {
     }
   }
 
-  /** The part of a copy's ack that counts: none before it has this epoch's EPOCH record. */
+  /** The part of a replica's ack that counts: none before it has this epoch's EPOCH record. */
   readonly #ackedBy = (member: Member): Sequence => {
     const progress = this.#feeder.progressOf(member);
     if (progress === undefined || !progress.complete) return noSequence;
@@ -483,7 +483,7 @@ export class Primary {
     this.append([{ kind: "time", now: time }], now);
   }
 
-  /** Time in which this primary itself did not run does not count as silence of its copies. */
+  /** Time in which this primary itself did not run does not count as silence of its replicas. */
   #excuseOwnPause(now: Instant): void {
     const gap = now - this.#tickedAt - pauseMsMin;
     this.#tickedAt = now;

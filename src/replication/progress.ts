@@ -13,7 +13,7 @@ import type { CopyStatus } from "./ready.js";
 import type { OutgoingRecord } from "./record-parts.js";
 import type { RecordRun } from "./replication-log.js";
 
-/** The progress of one copy. */
+/** The progress of one replica. */
 export class CopyProgress {
   readonly member: Member;
   /** Whether it only follows: no acknowledgement ever needs it. */
@@ -28,15 +28,15 @@ export class CopyProgress {
   /** A message of this round has shown that the answer arrived. */
   confirmed = false;
   answeredAt: Instant | undefined;
-  /** Cumulative, and only what the copy itself reported at this epoch. */
+  /** Cumulative, and only what the replica itself reported at this epoch. */
   acked: Sequence = noSequence;
-  /** Acked, or set aside by a rewinding copy. */
+  /** Acked, or set aside by a rewinding replica. */
   received: Sequence = noSequence;
   /** In a new round it would ask for the records after this one, or for everything. */
   resumesFrom: Sequence;
-  /** The last record of a rewinding copy; only its own lineage has it. */
+  /** The last record of a rewinding replica; only its own lineage has it. */
   abandoned: Sequence = noSequence;
-  /** The copy's cursor in its walk; `walkEnd` = it is complete. */
+  /** The replica's cursor in its walk; `walkEnd` = it is complete. */
   cursor = 0;
   /** Absolute log index of the next record to send. */
   next = 0;
@@ -44,7 +44,7 @@ export class CopyProgress {
   sent: Sequence = noSequence;
   /** What it was last told to be acked everywhere. */
   ackedSent: Sequence = noSequence;
-  /** The last record that another copy of its region was told to pass on to it. */
+  /** The last record that another replica of its region was told to pass on to it. */
   relayed: Sequence = noSequence;
   /** Until when it gets the stream from the primary itself: its relay was lost. */
   directUntil: Instant = longAgo;
@@ -53,11 +53,11 @@ export class CopyProgress {
   /** Hashes of items to send before the walk reaches them, hottest first. */
   hottest: readonly number[] = [];
   /**
-   * Hashes of which that has happened since the copy last said where it stands. They are signed,
-   * since larger numbers need memory of their own.
+   * Hashes of which that has happened since the replica last reported its position. They are
+   * signed, since larger numbers need memory of their own.
    */
   readonly sentAhead = new Set<number>();
-  /** The items that the copy kept from before the walk; undefined = it began empty. */
+  /** The items that the replica kept from before the walk; undefined = it began empty. */
   kept: KeptItems | undefined;
   /** Items of the present walk that were sent, and their bytes. */
   itemsWalked = 0;
@@ -82,7 +82,7 @@ export class CopyProgress {
     this.#progressAt = now;
   }
 
-  /** Whether the copy holds every item, so that its acks count. */
+  /** Whether the replica holds every item, so that its acks count. */
   get complete(): boolean {
     return this.cursor === walkEnd;
   }
@@ -97,7 +97,7 @@ export class CopyProgress {
     return this.state !== "probing" && this.state !== "waiting-for-removal";
   }
 
-  /** Whether records are on their way through another copy. */
+  /** Whether records are on their way through another replica. */
   get awaitsRelay(): boolean {
     return this.relayed > this.received;
   }
@@ -163,19 +163,19 @@ export class CopyProgress {
     return this.#sentAt;
   }
 
-  /** Notes that a message was sent which the copy should answer. */
+  /** Notes that a message was sent which the replica should answer. */
   noteAsked(now: Instant): void {
     this.#sentAt = now;
     this.#askedAt ??= now;
   }
 
-  /** Notes a sign of life; `moved` = the copy also made progress. */
+  /** Notes a sign of life; `moved` = the replica also made progress. */
   noteHeard(now: Instant, moved: boolean): void {
     this.#askedAt = undefined;
     if (moved) this.#progressAt = now;
   }
 
-  /** Notes that a copy that had everything now has something to ack. */
+  /** Notes that a replica that had everything now has something to ack. */
   noteBehind(now: Instant): void {
     this.#progressAt = now;
   }

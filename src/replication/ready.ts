@@ -5,7 +5,7 @@ import type { Epoch, Sequence, ShardId } from "../model/ids.js";
 import type { Member, ShardExpectation } from "../model/shard-map.js";
 import type { ReplicationMessage } from "./message.js";
 
-/** This copy's role by the control state's last record. */
+/** This replica's role by the control state's last record. */
 export type ReplicaRole = "primary" | "backup" | "joining" | "follower" | "none";
 
 /** Sends messages in order. It keeps none of their bytes, and calls no replica. */
@@ -17,16 +17,16 @@ export type InSyncProposal = {
   readonly inSync: readonly Member[];
 };
 
-/** Every in-sync copy has everything, and this primary never serves at this epoch again. */
+/** Every in-sync replica has everything, and this primary never serves at this epoch again. */
 export type Release = {
-  /** The hand-over's operation id. */
+  /** The handover's operation id. */
   readonly operation: number;
   readonly shard: ShardId;
   readonly epoch: Epoch;
   readonly lastSequence: Sequence;
 };
 
-/** Records that only this copy had, as `fromEpoch`'s primary; becomes a ReportLoss command. */
+/** Records that only this replica had, as `fromEpoch`'s primary; becomes a ReportLoss command. */
 export type LossReport = {
   readonly fromEpoch: Epoch;
   /** The first epoch of the surviving lineage, which took over without them. */
@@ -35,7 +35,7 @@ export type LossReport = {
   readonly lostCount: number;
 };
 
-/** Why a copy needed a full catch-up. */
+/** Why a replica needed a full catch-up. */
 export type FullReason =
   /** Its records, or the names of the keys they touched, do not go back far enough. */
   | "log-too-short"
@@ -50,7 +50,7 @@ export type FullReason =
 
 /** An event for metrics, logs and operators; nothing depends on it. */
 export type ReplicaEvent =
-  /** The copy discarded the records after `common` and now equals the primary at `to`. */
+  /** The replica discarded the records after `common` and now equals the primary at `to`. */
   | {
       readonly kind: "rewound";
       readonly common: Sequence;
@@ -58,16 +58,16 @@ export type ReplicaEvent =
       readonly to: Sequence;
       readonly keysFetched: number;
     }
-  /** The copy was emptied and began a full catch-up. */
+  /** The replica was emptied and began a full catch-up. */
   | { readonly kind: "snapshot-begun"; readonly at: Sequence }
-  /** The walk reached its end: the copy is complete. */
+  /** The walk reached its end: the replica is complete. */
   | { readonly kind: "caught-up"; readonly at: Sequence; readonly items: number }
   | { readonly kind: "needs-full"; readonly reason: FullReason; readonly detail: string }
   /** A deposed primary's records are gone and cannot be counted: its log was too short. */
   | { readonly kind: "loss-uncounted"; readonly fromEpoch: Epoch }
   /** The primary invalidated keys that a deposed primary had overwritten. */
   | { readonly kind: "lost-keys-invalidated"; readonly by: Member; readonly count: number }
-  /** The primary proposes to continue without this copy. */
+  /** The primary proposes to continue without this replica. */
   | { readonly kind: "lagging"; readonly member: Member; readonly acked: Sequence }
   /** The epoch's sequences run out: the shard needs a new epoch. */
   | { readonly kind: "epoch-nearly-full" };
@@ -100,16 +100,16 @@ export type ReplicaReady = {
 
 /** The answer to a position query (PROTOCOL §11), without the node's incarnation. */
 export type ReplicaPosition = {
-  /** The last epoch of this copy's lineage; 0 for an empty copy. */
+  /** The last epoch of this replica's lineage; 0 for an empty replica. */
   readonly epoch: Epoch;
   readonly last: Sequence;
-  /** Whether the copy is rewinding; `last` is still its old position. */
+  /** Whether the replica is rewinding; `last` is still its old position. */
   readonly staged: boolean;
-  /** Whether the copy is complete, so that it could be promoted at all. */
+  /** Whether the replica is complete, so that it could be promoted at all. */
   readonly complete: boolean;
 };
 
-/** One copy as its primary sees it. */
+/** One replica as its primary sees it. */
 export type CopyStatus = {
   readonly member: Member;
   readonly acked: Sequence;
@@ -130,8 +130,8 @@ export type ReplicaStatus = {
   readonly acked: Sequence;
   readonly logRecords: number;
   readonly logBytes: number;
-  /** At a backup: the catch-up or rewind under way. */
+  /** At a backup: the catch-up or rewind in progress. */
   readonly activity: "following" | "resuming" | "rewinding" | "walking" | "idle";
-  /** At the primary: the other copies. */
+  /** At the primary: the other replicas. */
   readonly copies: readonly CopyStatus[];
 };

@@ -55,21 +55,21 @@ export type ReplicaOptions = {
   readonly origin?: Replica | undefined;
   /** After a merge: the shard's time now. `store` already has the contents of the parts. */
   readonly merged?: MergedCopy | undefined;
-  /** The copy as the node's process before this one left it; the store has its items. */
+  /** The replica as restored from the shutdown checkpoint; the store has its items. */
   readonly restored?: { readonly copy: RestoredCopy; readonly now: Instant } | undefined;
   /** After a recovery: the shard's time now. `store` already has the durable items. */
   readonly recovered?: Omit<MergedCopy, "merge"> | undefined;
   /** Default: nothing is journaled. */
   readonly journal?: CopyJournal;
-  /** Shared with the process's earlier copies of the shard, whose messages may still arrive. */
+  /** Shared with the process's earlier replicas of the shard, whose messages may still arrive. */
   readonly rounds?: RoundCounter | undefined;
   /** Shared by all replicas of a process; without it, catch-up has no speed limit. */
   readonly pacer?: CatchUpPacer;
-  /** Shared by all replicas of a process; without it, every copy gets heartbeats of its own. */
+  /** Shared by all replicas of a process; without it, every replica gets heartbeats of its own. */
   readonly contacts?: Contacts;
   /** Shared by all replicas of a process; without it, the log may use a whole node's limit. */
   readonly logMemory?: LogMemory;
-  /** The region of a member's node. Default: unknown, so that no copy passes records on. */
+  /** The region of a member's node. Default: unknown, so that no replica passes records on. */
   readonly regionOf?: (member: Member) => string | undefined;
 };
 
@@ -117,7 +117,7 @@ export class Replica {
   }
 
   /**
-   * Ends every change of this copy for good, so that it can be written down: it applies, sends and
+   * Freezes this replica permanently, so that it can be checkpointed: it applies, sends and
    * acknowledges nothing any more, and is not configured again. Returns its parts; undefined when
    * it is not worth keeping.
    */
@@ -149,8 +149,8 @@ export class Replica {
   }
 
   /**
-   * Assigns sequences to the records, applies them here and queues them for the copies. Returns the
-   * last sequence. Only while {@link isPrimary}.
+   * Assigns sequences to the records, applies them here and queues them for the replicas. Returns
+   * the last sequence. Only while {@link isPrimary}.
    */
   append(records: readonly DataRecord[], now: Instant): Sequence {
     assert(this.#primary !== undefined, () => `append to shard ${this.#shardId} as ${this.#role}`);
@@ -189,7 +189,7 @@ export class Replica {
     }
   }
 
-  /** Lets deadlines pass and logs a due TIME record. Call it every 25 ms, or 100 at rest. */
+  /** Lets deadlines pass and logs a due TIME record. Call it every 25 ms, or 100 when idle. */
   tick(now: Instant): void {
     this.#now = now;
     this.#primary?.tick(now);
@@ -203,7 +203,7 @@ export class Replica {
     this.#primary?.rest(now);
   }
 
-  /** The copy is dropped: frees the memory of its log. */
+  /** The replica is dropped: frees the memory of its log. */
   close(): void {
     this.#copy.log.close();
   }
@@ -215,25 +215,27 @@ export class Replica {
     return this.#copy.sweep(max);
   }
 
-  /** Begins a hand-over: appends stop, and the release is complete once everything is acked. */
+  /** Begins a handover: appends stop, and the release is complete once everything is acked. */
   beginRelease(operation: number, now: Instant): void {
     this.#now = now;
     this.#primary?.beginRelease(operation);
   }
 
-  /** Proposes to remove this copy from the in-sync set, and does not add it again for a while. */
+  /**
+   * Proposes to remove this replica from the in-sync set, and does not add it again for a while.
+   */
   shrink(member: Member, now: Instant): void {
     this.#now = now;
     this.#primary?.shrink(member, now);
   }
 
-  /** Whether {@link ready} may return something, or any copy lacks something. */
+  /** Whether {@link ready} may return something, or any replica lacks something. */
   get isBusy(): boolean {
     if (!this.#outbox.isEmpty || this.#backup?.owesAck === true) return true;
     return this.#primary?.isFeeding === true;
   }
 
-  /** Whether nothing is under way here, so that ticks may come less often. */
+  /** Whether nothing is in progress here, so that ticks may come less often. */
   get isAtRest(): boolean {
     if (this.#primary !== undefined) return this.#primary.isAtRest;
     return this.#backup === undefined || this.#backup.isAtRest;
@@ -277,28 +279,29 @@ export class Replica {
     return this.#fence.epoch;
   }
 
-  /** The sequence up to which this copy's store is exact. */
+  /** The sequence up to which this replica's store is exact. */
   last(): Sequence {
     return this.#copy.last;
   }
 
   /**
-   * Every member that counts has everything up to here, as far as this copy knows. At a primary it
-   * starts below its epoch: inherited records are un-acked until all have acked its EPOCH record.
+   * Every member that counts has everything up to here, as far as this replica knows. At a primary
+   * it starts below its epoch: inherited records are un-acked until all have acked its EPOCH
+   * record.
    */
   acked(): Sequence {
     return this.#primary?.acked ?? this.#copy.sweepable;
   }
 
   /**
-   * Call it when a reply waits for records that were sent earlier. Copies let the acknowledgement
-   * of sets that nobody waited for rest until their next tick.
+   * Call it when a reply waits for records that were sent earlier. Replicas delay the
+   * acknowledgement of asynchronous sets until their next tick.
    */
   askForAcks(): void {
     this.#primary?.askForAcks();
   }
 
-  /** Copies that have this sequence, this one included; call it on the primary. */
+  /** Replicas that have this sequence, this one included; call it on the primary. */
   achieved(sequence: Sequence): number {
     return this.#primary?.achieved(sequence) ?? (this.#copy.last >= sequence ? 1 : 0);
   }
@@ -337,7 +340,7 @@ export class Replica {
     return this.#primary?.releasing ?? false;
   }
 
-  /** Whether the copy had no room here and waits for the next attempt. */
+  /** Whether the replica had no room here and waits for the next attempt. */
   get lacksRoom(): boolean {
     return this.#backup?.lacksRoom === true;
   }
@@ -347,7 +350,7 @@ export class Replica {
     return this.#backup?.shed(now) === true;
   }
 
-  /** The copy's position, as a candidate for promotion. */
+  /** The replica's position, as a candidate for promotion. */
   position(): ReplicaPosition {
     return {
       epoch: this.#copy.lineage.at(-1)?.epoch ?? (0 as Epoch),
@@ -362,7 +365,7 @@ export class Replica {
     return this.#copy.outageMs;
   }
 
-  /** Whether this copy's past lacks a record that some primary once acknowledged. */
+  /** Whether this replica's past lacks a record that some primary once acknowledged. */
   lost(sequence: Sequence): boolean {
     return isLost(this.#copy.lineage, sequence);
   }
@@ -476,7 +479,9 @@ export class Replica {
     this.#outbox.drop(from, message, "wrong-role");
   }
 
-  /** The primary's messages count. A follower also takes its records from a copy that has them. */
+  /**
+   * The primary's messages count. A follower also takes its records from a replica that has them.
+   */
   #maySend(from: Member, { kind }: ReplicationMessage): boolean {
     if (sameMember(this.#shard?.primary, from)) return true;
     if (this.#role !== "follower" || kind !== "append" || this.#shard === undefined) return false;

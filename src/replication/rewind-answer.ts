@@ -10,7 +10,7 @@ import type { RewindFetch } from "./message.js";
 
 export type FetchContext = CatchUpContext & {
   readonly member: Member;
-  /** The last record that the copy discards: an item of a lower version may be older than it. */
+  /** The last record that the replica discards: an item of a lower version may be older than it. */
   readonly abandoned: Sequence;
   /** Logs invalidations; undefined while nothing may be logged. */
   readonly invalidate: ((records: readonly DataRecord[]) => void) | undefined;

@@ -11,10 +11,10 @@ import type { ResolvedSettings } from "./settings.js";
 import type { ShardCopy } from "./shard-copy.js";
 import { type LostSuffix, lostSuffix, Staging } from "./staging.js";
 
-/** Unanswered fetches before the copy reports its position again. */
+/** Unanswered fetches before the replica reports its position again. */
 const unansweredFetchesMax = 3;
 
-/** The state of a rewind after a message; a `FullReason` means that the copy cannot rewind. */
+/** The state of a rewind after a message; a `FullReason` means that the replica cannot rewind. */
 export type RewindStep = "goes-on" | "complete" | "gap" | "not-asked-for" | FullReason;
 
 export type RewindOptions = {
@@ -25,7 +25,7 @@ export type RewindOptions = {
   readonly ask: (fetch: Pick<RewindFetch, "offset" | "names">) => void;
 };
 
-/** The rewinds of one copy under one epoch. */
+/** The rewinds of one replica under one epoch. */
 export class Rewind {
   readonly #copy: ShardCopy;
   readonly #outbox: Outbox;
@@ -43,7 +43,7 @@ export class Rewind {
     this.#ask = options.ask;
   }
 
-  /** The data set aside, if the copy is rewinding. */
+  /** The data set aside, if the replica is rewinding. */
   get staging(): Staging | undefined {
     return this.#staging;
   }
@@ -94,13 +94,13 @@ export class Rewind {
     return true;
   }
 
-  /** Stops requests until the primary knows the copy's position. */
+  /** Stops requests until the primary knows the replica's position. */
   pause(): void {
     this.#askedAt = undefined;
     this.#unanswered = 0;
   }
 
-  /** Discards the data set aside, never what the copy holds. */
+  /** Discards the data set aside, never what the replica holds. */
   abandon(): void {
     this.#staging = undefined;
     this.pause();
@@ -108,7 +108,7 @@ export class Rewind {
 
   /**
    * Makes the switch after the step "complete", and reports the result.
-   * @throws what the store throws; then the copy is half switched
+   * @throws what the store throws; then the replica is half switched
    */
   switch(): void {
     const staging = this.#staging;

@@ -23,7 +23,7 @@ import { lineage as lineageShape } from "./lineage.js";
 import type { ShardCopy } from "./shard-copy.js";
 import { decodeStreamRecord } from "./stream-record.js";
 
-/** The head of a written copy, before its tables and items. */
+/** The header of a checkpointed replica, before its tables and items. */
 const head = struct({
   shard: counter<ShardId>(),
   lineage: lineageShape,
@@ -33,7 +33,7 @@ const head = struct({
   led: list(counter<Epoch>()),
   splitAt: streamSequence,
   namesFrom: streamSequence,
-  /** Whether nobody has looked yet if the shard was away for too long. */
+  /** The length of an outage that has not yet been checked against `trusted_outage`. */
   outageMs: optional(counter()),
 });
 
@@ -42,17 +42,20 @@ export const part = message(
     copy: head,
     tables: struct({ bytes }),
     items: struct({ items: itemRun }),
-    /** The newest records, without which any difference to another copy costs all items. */
+    /**
+     * The newest records, without which any difference to another replica needs a full
+     * resynchronization.
+     */
     records: struct({
       /** The sequence before the first. */
       floor: streamSequence,
       records: list(struct({ encoded: bytes, unnamed: flag })),
     }),
-    /** The copy is whole. */
+    /** The replica is complete. */
     end: struct({ items: counter() }),
-    /** The copy has all but its evictable items, which may follow. Since cluster version 4. */
+    /** The replica has all but its evictable items, which may follow. Since cluster version 4. */
     pause: struct({ items: counter(), isPartial: flag }),
-    /** The evictable items of a paused copy follow. */
+    /** The evictable items of a paused replica follow. */
     resume: struct({ shard: counter<ShardId>() }),
   }),
 );
@@ -60,7 +63,7 @@ export const part = message(
 export type Head = ValueOf<typeof head>;
 export type Records = Extract<ReturnType<typeof part.decode>, { kind: "records" }>;
 
-/** The state with which a new process begins a copy, beside its store. */
+/** The state with which a new process begins a replica, beside its store. */
 export type RestoredCopy = Head & {
   readonly log: Records;
   /** How many invalid items were left out; see model/invalid-items.ts. */
@@ -69,7 +72,9 @@ export type RestoredCopy = Head & {
   readonly isPartial: boolean;
 };
 
-/** A sealed copy, part after part. Write either `whole`, or `essential` and later `evictable`. */
+/**
+ * A sealed replica, part after part. Write either `whole`, or `essential` and later `evictable`.
+ */
 export type SealedParts = Record<"whole" | "essential" | "evictable", Generator<Uint8Array>>;
 
 /** Bytes of a part, about. */
@@ -141,7 +146,7 @@ function newestRecords({ log }: ShardCopy): Records {
   return { kind: "records", floor, records: records.reverse() };
 }
 
-/** Continues a copy that an earlier process had sealed; its store has the items and tables. */
+/** Continues a replica that an earlier process had sealed; its store has the items and tables. */
 export function restoreInto(copy: ShardCopy, from: RestoredCopy, now: Instant): void {
   const { log } = copy;
   copy.clock.beginAt(from.time, now);

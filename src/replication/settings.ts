@@ -9,13 +9,13 @@ export type ReplicationSettings = {
   readonly inSyncTimeoutMs: Duration;
   /** How often an unanswered resume, fetch or in-sync proposal is repeated. Default 200. */
   readonly retryMs?: Duration;
-  /** How often an idle primary sends its position to its copies. Default 200. */
+  /** How often an idle primary sends its position to its replicas. Default 200. */
   readonly heartbeatMs?: Duration;
   /** Records kept for resume and rewind. Default limits.replicationLogRecordsMax. */
   readonly logRecordsMax?: number;
   /** Bytes that a rewind sets aside. Default limits.rewindBytesMax; less on a small node. */
   readonly rewindBytesMax?: number;
-  /** Bytes of records in flight to one copy. Default limits.replicationInFlightBytesMax. */
+  /** Bytes of records in flight to one replica. Default limits.replicationInFlightBytesMax. */
   readonly inFlightBytesMax?: number;
   /** Bytes of one chunk of a walk, a rewind or the tables. Default limits.catchUpChunkBytes. */
   readonly chunkBytes?: number;

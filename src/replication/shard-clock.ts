@@ -5,7 +5,7 @@ import type { Instant } from "../base/time.js";
 import { type ShardTime, shardTime } from "../model/ids.js";
 
 /**
- * This copy's estimate of the shard's time. At a primary, which receives no other time, it never
+ * This replica's estimate of the shard's time. At a primary, which receives no other time, it never
  * goes back.
  */
 export class ShardClock {
@@ -19,8 +19,8 @@ export class ShardClock {
   }
 
   /**
-   * Takes the present primary's time, even if it is behind the estimate. Otherwise a copy with a
-   * faster clock, or whose primary's machine slept, would stay ahead for ever, and items would
+   * Takes the present primary's time, even if it is behind the estimate. Otherwise a replica with a
+   * faster clock, or whose primary's machine slept, would stay ahead forever, and items would
    * expire early once it takes over ⚑.
    */
   receive(time: ShardTime, now: Instant): void {
@@ -29,7 +29,7 @@ export class ShardClock {
     this.#at = now;
   }
 
-  /** Begins at a time: that of a copy which was sealed, and what has passed since. */
+  /** Starts at the time of a checkpointed replica, plus the downtime. */
   beginAt(time: ShardTime, now: Instant): void {
     this.#base = time;
     this.#at = now;

@@ -17,7 +17,7 @@ import { ShardClock } from "./shard-clock.js";
 /** The latest records that a new shard keeps for those who follow the changes. */
 const inheritedRecordsMax = 1024;
 
-/** A copy of a shard. `cursor` = `walkEnd` when it is complete. */
+/** A replica of a shard. `cursor` = `walkEnd` when it is complete. */
 export class ShardCopy {
   readonly self: Member;
   readonly store: ShardStore;
@@ -29,18 +29,18 @@ export class ShardCopy {
   cursor = 0;
   /** Below this the log does not name every changed key: no rewind goes further back. */
   namesFrom: Sequence = noSequence;
-  /** Every copy that may be promoted has everything up to here; never falls. */
+  /** Every replica that may be promoted has everything up to here; never falls. */
   sweepable: Sequence = noSequence;
   /**
-   * The last SPLIT record. Earlier records also concern another shard now: no other copy may
+   * The last SPLIT record. Earlier records also concern another shard now: no other replica may
    * continue from before it ⚑.
    */
   splitAt: Sequence = noSequence;
   /** Epochs in its records whose primary was this process, or the one that it continues. */
   readonly led = new Set<Epoch>();
   /**
-   * For how long nobody served the shard before this process began; undefined once records show
-   * that somebody took note of that, or was there all the time.
+   * For how long the shard was unserved before this process started; undefined once records show
+   * that a primary has handled the outage, or that there was none.
    */
   outageMs: number | undefined;
   /**
@@ -49,7 +49,7 @@ export class ShardCopy {
    */
   beganStale = false;
   /**
-   * Whether it lacks evictable items that other copies at its sequence may have, because its
+   * Whether it lacks evictable items that other replicas at its sequence may have, because its
    * checkpoint was cut short or did not fit into memory.
    */
   isPartial = false;
@@ -104,7 +104,7 @@ export class ShardCopy {
     this.last = sequence;
   }
 
-  /** Forgets everything. Only for a copy that is in no in-sync set, and for a cold start. */
+  /** Forgets everything. Only for a replica that is in no in-sync set, and for a cold start. */
   clear(): void {
     this.journal.abandon();
     this.store.clear();
@@ -128,14 +128,16 @@ export class ShardCopy {
     this.startAt(cold ? [] : [missed], noSequence, walkEnd);
   }
 
-  /** A partial copy has begun an epoch: its items count now, so no other copy may continue. */
+  /**
+   * A partial replica has begun an epoch: its items count now, so no other replica may continue.
+   */
   supersedeOthers(): void {
     this.isPartial = false;
     this.splitAt = this.last;
     this.namesFrom = this.last;
   }
 
-  /** Begins as a part of a copy whose shard was split, at the same position. */
+  /** Begins as a part of a replica whose shard was split, at the same position. */
   inherit(from: ShardCopy): void {
     this.clock.follow(from.clock);
     this.startAt(from.lineage, from.last, from.cursor);
@@ -144,7 +146,7 @@ export class ShardCopy {
     this.isPartial = from.isPartial;
   }
 
-  /** Begins as the copy that a merge makes. It shares no past with any copy of the parts. */
+  /** Begins as the replica that a merge makes. It shares no past with any replica of the parts. */
   beginMerged({ epoch, last }: Merge, clock: { time: ShardTime; now: Instant }): void {
     this.clock.beginAt(clock.time, clock.now);
     this.startAt([{ epoch, start: noSequence, inherited: noSequence }], last, walkEnd);
@@ -160,8 +162,8 @@ export class ShardCopy {
   }
 
   /**
-   * Like {@link clear}, for a full catch-up: a complete copy keeps its items aside. Returns whether
-   * it did.
+   * Like {@link clear}, for a full catch-up: a complete replica keeps its items aside. Returns
+   * whether it did.
    */
   beginAnew(): boolean {
     this.journal.retain();
@@ -186,7 +188,7 @@ export class ShardCopy {
     return journal.isReady && journal.safeThrough(last) === last;
   }
 
-  /** The walk has reached a cursor; at its end the copy is complete. */
+  /** The walk has reached a cursor; at its end the replica is complete. */
   walkedTo(cursor: number): void {
     this.cursor = cursor;
     if (cursor < walkEnd) return;
@@ -194,7 +196,7 @@ export class ShardCopy {
     this.store.complete(this.last);
   }
 
-  /** Notes that every copy that may be promoted has everything up to `acked`. */
+  /** Notes that every replica that may be promoted has everything up to `acked`. */
   learnAcked(acked: Sequence): void {
     const held = Math.min(acked, this.last) as Sequence;
     if (held > this.sweepable) this.sweepable = held;

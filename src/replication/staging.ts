@@ -25,7 +25,7 @@ const namesPerFetchMax = 1024;
 /** Bytes counted for an answer or a record beside its content. */
 const answerOverheadBytes = 128;
 
-/** The records that a copy must discard: the names to ask for, and the clients' loss. */
+/** The records that a replica must discard: the names to ask for, and the clients' loss. */
 export type LostSuffix = {
   readonly names: readonly RewindName[];
   /** Distinct keys that clients changed in epochs of which this process was the primary. */
@@ -35,8 +35,8 @@ export type LostSuffix = {
 };
 
 /**
- * Collects the keys touched by the copy's records after `common`, from its own log. Undefined when
- * the log no longer names everything.
+ * Collects the keys touched by the replica's records after `common`, from its own log. Undefined
+ * when the log no longer names everything.
  */
 export function lostSuffix(copy: ShardCopy, common: Sequence): LostSuffix | undefined {
   if (common < copy.namesFrom || copy.log.indexAfter(common) === undefined) return undefined;
@@ -70,7 +70,7 @@ export function lostSuffix(copy: ShardCopy, common: Sequence): LostSuffix | unde
 
 /**
  * Whether a client may have got an OK for a new value that is lost, so that the value before it is
- * stale. A set that waits for all in-sync copies got no OK, since one of them lacks it ⚑:
+ * stale. A set that waits for all in-sync replicas got no OK, since one of them lacks it ⚑:
  * invalidating its key would discard the in-sync value acknowledged before it.
  */
 function mayHaveBeenAcked(record: StreamRecord["record"]): boolean {
@@ -103,7 +103,7 @@ type Answer = {
   readonly item: ItemCopy | undefined;
 };
 
-/** One rewind under way at a copy: everything set aside until the switch. */
+/** One rewind in progress at a replica: everything set aside until the switch. */
 export class Staging {
   readonly common: Sequence;
   readonly suffix: LostSuffix;
@@ -115,7 +115,7 @@ export class Staging {
   #last: Sequence;
   #bytes = 0;
 
-  /** @param bytesMax how much may be set aside; beyond it the copy cannot rewind */
+  /** @param bytesMax how much may be set aside; beyond it the replica cannot rewind */
   constructor(common: Sequence, suffix: LostSuffix, bytesMax: number) {
     this.common = common;
     this.suffix = suffix;

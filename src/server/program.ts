@@ -149,7 +149,7 @@ function endOnSignals(running: RunningNode, stopMsMax: number): void {
     // A terminal signals the whole local cluster, and the starter decides what to do.
     if (signal !== "SIGINT" || !process.connected) leave(signal);
   });
-  // The starter has died or stops the whole cluster, so there is nobody to hand over to.
+  // The parent process has died or is stopping the whole cluster, so no node can take over.
   const stopAtOnce = (): void => {
     leaving = true;
     end(running.seal(stopMsMax - closingMs).then(() => running.stop()));
@@ -167,7 +167,7 @@ function endOnSignals(running: RunningNode, stopMsMax: number): void {
   });
 }
 
-/** Ends the process with one line, and tells the starter first if there is one. */
+/** Exits with a one-line error, after notifying the parent process if there is one. */
 function fail(message: string, code: 1 | 2, storeIsLost = false): void {
   const shown = printFailure(message);
   const exit = (): void => process.exit(code);

@@ -10,7 +10,7 @@ import type { LeaderView } from "./roster.js";
 
 /** The absences at one moment. */
 export type Absent = {
-  /** Their copies do not count any more. */
+  /** Their replicas do not count any more. */
   readonly lost: ReadonlySet<NodeId>;
   /** About to end, or away, and expected back. */
   readonly awaited: ReadonlySet<NodeId>;
@@ -59,7 +59,7 @@ export class Absences {
       if (record.state === "GONE") lost.add(record.id);
       const isLeaving = live && heartbeat?.leaving === true;
       if (record.state === "GONE" || (live && !isLeaving)) continue;
-      // A new leader has not heard anybody yet, and that proves nothing.
+      // A new leader has received no heartbeats yet, so their absence proves nothing.
       const isAway = isLeaving || missing || record.state === "FENCED";
       if (isLeaving && !isAwaited(record)) {
         away.add(record.id);
@@ -81,7 +81,7 @@ export class Absences {
   }
 }
 
-/** Whether the node announced its return, and nobody has emptied it since. */
+/** Whether the node announced its return, and has not been drained since. */
 function isAwaited({ leftAt, drained }: NodeRecord): boolean {
   // ⚑ drain-ends-the-wait
   return leftAt !== undefined && !drained;

@@ -20,7 +20,7 @@ export function needsOf({ namespaces, settings }: ControlState): WriteNeeds {
   return { copies: Math.min(copies, settings.copies), regions: spansRegions ? 2 : 1 };
 }
 
-/** Whether the shard's copies that stay suffice until the others are back. */
+/** Whether the shard's remaining replicas suffice until the others return. */
 export function mayWait(
   shard: Shard,
   { needs, absent }: { readonly needs: WriteNeeds; readonly absent: Absent },

@@ -6,7 +6,7 @@ import { hasMember, type Member, type Shard } from "../../model/shard-map.js";
 import type { ControlState, NodeRecord } from "../state/control-state.js";
 import { currentRecord, isEligible } from "../state/registry.js";
 
-/** The position that a member reported for its copy. */
+/** The position that a member reported for its replica. */
 export type AnsweredPosition = {
   readonly member: Member;
   readonly position: Sequence;

@@ -28,7 +28,7 @@ const settleMs = { first: 5000 as Duration, again: 1500 as Duration };
 /** How long to ask followers to take over, before a shard begins empty after all. */
 const promotionMsMax: Duration = 5000;
 
-/** What the leader knows of nodes that it does not hear. */
+/** What the leader knows about nodes that it cannot reach. */
 export type Unheard = {
   /** Whether a lease has not passed yet since its election. */
   readonly quiet: boolean;
@@ -43,7 +43,7 @@ export class ColdStarts {
   #lastNewsAt: Instant;
   /** Since when the shard has had neither a primary nor a candidate. */
   readonly #heirlessSince = new Map<ShardId, Instant>();
-  /** Of these, the shards whose copies were all in silent regions at some time. */
+  /** Of these, the shards whose replicas were all in silent regions at some time. */
   readonly #behind = new Set<ShardId>();
   /** Since when a follower should take over the shard. */
   readonly #followedSince = new Map<ShardId, Instant>();
@@ -100,7 +100,7 @@ export class ColdStarts {
     const { now } = cluster.time;
     const present = new Set(heirless.map(({ id }) => id));
     for (const shard of this.#behind) if (!present.has(shard)) this.#behind.delete(shard);
-    // A new leader has not heard the living yet: no region is silent for that.
+    // A new leader has received no heartbeats yet, which does not make a region unreachable.
     if (!quiet && heirless.length > 0 && cluster.state.settings.home !== "") {
       const silent = silentRegions(cluster);
       for (const shard of heirless) {
@@ -151,7 +151,7 @@ export class ColdStarts {
     // ⚑ dirty-never-starts-cold
     if (mayHoldDirtyItems(state)) return false;
     const since = this.#heirlessSince.get(shard.id) ?? time.now;
-    // The first node of a region that is heard again does not end the wait for the others.
+    // The first node of a region that is reachable again does not end the wait for the others.
     // ⚑ region-is-awaited
     const isRegionLost = this.#behind.has(shard.id);
     const patienceMs = isRegionLost ? Math.max(regionPatienceMs, coldAfterMs) : coldAfterMs;

@@ -136,8 +136,9 @@ export class Coordinator {
   }
 
   /**
-   * Whether this node leads and cannot exclude that the process lives: it was heard within a lease,
-   * or the leader has not waited that long since its election ⚑. One that leaves has said its end.
+   * Whether this node is the leader and the process may be alive: it sent a heartbeat within the
+   * last lease, or the election was less than a lease ago ⚑. One that announced its shutdown is
+   * not.
    */
   mayLive(member: Member): boolean {
     const leadership = this.#leadership;

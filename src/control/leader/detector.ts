@@ -21,7 +21,7 @@ export class Detector {
   /** Time in which ticks were on time since the last successful round. */
   #unproved: Duration = 0;
   #lastTick: Instant;
-  /** `#counted + #unproved` when the process was last heard. */
+  /** `#counted + #unproved` at the process's last heartbeat. */
   readonly #heardAt = new Map<string, Duration>();
 
   constructor(limits: DetectorLimits, now: Instant) {

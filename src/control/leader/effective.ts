@@ -25,7 +25,7 @@ export function planEffective(cluster: LeaderView, times: ServeTimes, book: Prop
 /** By the namespaces, whether some change is not known to be in effect yet. */
 const pending = new WeakMap<ControlState["namespaces"], boolean>();
 
-/** Whether the leader waits for reports of primaries, so that somebody may wait for it. */
+/** Whether the leader awaits reports from primaries, on which a caller may be waiting. */
 export function isReportAwaited({ namespaces }: ControlState): boolean {
   const cached = pending.get(namespaces);
   if (cached !== undefined) return cached;

@@ -17,7 +17,7 @@ import { type PositionQuestion, PositionRounds } from "./positions.js";
 import type { ProposalBook } from "./proposals.js";
 import type { LeaderView, RosterEntry } from "./roster.js";
 
-/** Rounds without any answer after which a suspect is fenced although nobody can follow it yet. */
+/** Unanswered rounds after which a suspected node is fenced even without a successor. */
 const silentRoundsMax = 10;
 
 /** A node that must not be trusted with a lease, and why. */
@@ -41,9 +41,9 @@ export class Failovers {
   }
 
   /**
-   * Freezes and thaws nodes, so that every later step of the same turn knows whom to trust. Until
-   * `quiet` is over (a full lease after the election) nobody is suspected. Returns true if any
-   * node's standing changed.
+   * Suspends and resumes the lease renewals of nodes, before the other planners of this turn run.
+   * No node is suspected while `quiet` holds (a full lease after the election). Returns true if any
+   * node's status changed.
    */
   judgeNodes(cluster: LeaderView, book: ProposalBook, quiet: boolean): boolean {
     let hasChanged = false;
@@ -130,7 +130,7 @@ export class Failovers {
     if (rest.length > 0) proposeFailover(undefined, rest, "its primary is gone", book);
   }
 
-  /** Fences suspects whose shards have no candidate: there is nobody to ask first. */
+  /** Fences suspected nodes whose shards have no candidate whose position could be queried. */
   #fenceWithoutSuccessor(plan: FailoverPlan, book: ProposalBook): void {
     for (const suspect of plan.suspects) {
       if (!hasSuccessor(suspect, plan)) this.#fence(suspect, [], plan, book);
@@ -201,7 +201,7 @@ function needsPrimary(shard: Shard, cluster: LeaderView, suspects: readonly Susp
   if (shard.epoch === 0) return false;
   const primary = cluster.roster.current(shard.primary);
   if (primary === undefined || primary.record.state === "GONE") return true;
-  // A node that came back resumes with its own copy once it is unfenced.
+  // A node that came back resumes with its own replica once it is unfenced.
   if (primary.record.state === "FENCED") return !primary.returned;
   return suspects.some(({ view }) => view === primary);
 }

@@ -8,7 +8,7 @@ import type { ProposalBook } from "./proposals.js";
 
 const topic = "first-budget";
 
-/** Raises the first namespace's budget as far as the nodes allow, unless somebody has set it. */
+/** Raises the first namespace's budget as far as the nodes allow, unless an operator has set it. */
 export function planFirstBudget(state: ControlState, book: ProposalBook): void {
   const first = state.namespaces.get(defaultNamespaceName);
   if (first === undefined || book.isTopicBusy(topic)) return;
@@ -22,8 +22,8 @@ export function planFirstBudget(state: ControlState, book: ProposalBook): void {
 }
 
 /**
- * Whether the budget is exactly what fits without the latest nodes. Nothing else in the state tells
- * a cut budget from a chosen one.
+ * Whether the budget is exactly what fits without the latest nodes. Nothing else in the state
+ * distinguishes a reduced budget from a chosen one.
  */
 function wasCut(state: ControlState): boolean {
   const { maxBytes } = state.namespaces.get(defaultNamespaceName)?.config ?? firstNamespaceConfig;

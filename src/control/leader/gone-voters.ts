@@ -10,7 +10,7 @@ const votersMin = 3;
 
 export type VoterQuestion = {
   readonly voters: readonly NodeId[];
-  /** Voters that are away for good, as far as anybody can tell. */
+  /** Voters that appear to be permanently gone. */
   readonly gone: readonly NodeId[];
   /** Voters that are there, but with another store than the one that votes. */
   readonly wiped: readonly NodeId[];

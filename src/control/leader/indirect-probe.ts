@@ -16,14 +16,14 @@ export type Addressed = { readonly to: NodeId; readonly message: IndirectProbeQu
 
 type Answer = { readonly round: number; readonly heard: ReadonlySet<string> };
 
-/** Who hears whom, as one leadership knows it. */
+/** Which nodes can reach which, as known in one leader's term. */
 export class IndirectProbe {
   readonly #term: Term;
   #round = 0;
   #askedAt: Instant = longAgo;
   /** The last answer of each process, for as long as it proves anything. */
   readonly #answers = new Map<string, Answer>();
-  /** The last round in which anybody heard a process. */
+  /** The last round in which any node reached a process. */
   readonly #heardIn = new Map<string, number>();
 
   constructor(term: Term) {
@@ -36,7 +36,7 @@ export class IndirectProbe {
     return time.hasCome(after(this.#askedAt, everyMs(state.settings.leaseMs)));
   }
 
-  /** Begins a round: asks these nodes whom they hear. */
+  /** Begins a round: asks these nodes which peers they can reach. */
   ask(asked: readonly RosterEntry[], { state, time }: LeaderView): readonly Addressed[] {
     this.#askedAt = time.now;
     this.#round++;
@@ -72,15 +72,15 @@ export class IndirectProbe {
     return true;
   }
 
-  /** The processes that this one heard in the last round; undefined = it has not said. */
+  /** The processes that this one reached in the last round; undefined = it has not reported. */
   by(member: Member): ReadonlySet<string> | undefined {
     const answer = this.#answers.get(memberText(member));
     return answer?.round === this.#round ? answer.heard : undefined;
   }
 
   /**
-   * Whether no node that the leader reaches has heard any of these processes for some rounds.
-   * Before the cluster's nodes know the question, the leader's own silence has to do.
+   * Whether no node that the leader reaches has reached any of these processes for several rounds.
+   * Until all nodes support indirect probes, only the leader's own view counts.
    */
   areSilent(members: readonly Member[], { state, roster }: LeaderView): boolean {
     if (state.clusterVersion < version) return true;

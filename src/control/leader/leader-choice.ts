@@ -27,7 +27,7 @@ export class LeaderChoice {
   #better: Better | undefined;
   #triedAt: Instant = longAgo;
 
-  /** Whether another voter may be in a better place although every shard has a copy that serves. */
+  /** Whether another voter may be a better leader although every shard is served. */
   isAbroad({ state, roster }: LeaderView, { self, ids }: Voters): boolean {
     const { home } = state.settings;
     if (home === "" || ids.length < 2 || state.nodes.get(self)?.region === home) return false;
@@ -64,7 +64,7 @@ export class LeaderChoice {
     if (this.#better?.node !== node) this.#better = { node, since: time.now, rounds: 0 };
     this.#better.rounds++;
     const { rounds, since } = this.#better;
-    // Something is out of the leader's reach, so nobody should wait.
+    // The leader cannot reach part of the cluster, so the transfer must not wait.
     const isUrgent = best.its[0] > own[0] || best.its[1] > own[1];
     const isSure = isUrgent ? rounds >= roundsMin : time.hasCome(after(since, restMs));
     // ⚑ lead-where-copies-are

@@ -108,7 +108,7 @@ export class Leadership {
     this.#voters = voters;
   }
 
-  /** The voter that should lead instead, told once. */
+  /** The voter that should lead instead, returned only once. */
   takeSuccessor(): NodeId | undefined {
     const successor = this.#successor;
     this.#successor = undefined;
@@ -193,7 +193,7 @@ export class Leadership {
     const { state, time } = before;
     const quiet = !time.hasCome(after(this.#electedAt, fullLease(state.settings)));
     const isNew = this.#failovers.judgeNodes(before, book, quiet);
-    // Look at the nodes again: one frozen just now must not be given anything.
+    // Rebuild the roster: a node that has just become suspected must not be assigned anything.
     const roster = isNew ? new Roster(state, this.detector, this.grantor) : before.roster;
     const cluster: LeaderView = { ...before, roster };
     const messages: Addressed[] = [];
@@ -226,8 +226,8 @@ export class Leadership {
   }
 
   /**
-   * Asks whom others hear, while something that the shards need is out of reach: the voters, since
-   * one of them may be a better leader, and all nodes while a shard may have to begin empty.
+   * Sends indirect probes while a node that the shards need is unreachable: to the voters, since
+   * one of them may be a better leader, and to all nodes while a shard may have to restart empty.
    */
   #listen(cluster: LeaderView, book: ProposalBook): readonly Addressed[] {
     const { roster } = cluster;
@@ -268,8 +268,8 @@ export class Leadership {
   }
 
   /**
-   * When the process's lease has surely ended, whichever leader granted it. A registration in its
-   * place ends no lease: the new process may run on a copy of the machine.
+   * When the process's lease is certain to have expired, whichever leader granted it. A newer
+   * registration ends no lease: the new process may run on a clone of the machine.
    */
   #leaseEnd(member: Member, state: ControlState): Instant {
     const floor = after(this.#electedAt, fullLease(state.settings) as Duration);

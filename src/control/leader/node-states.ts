@@ -16,16 +16,16 @@ import type { LeaderView, RosterEntry } from "./roster.js";
 /** A node that gives up its lease twice within this time is drained, so that it does not flap. */
 const giveUpWindowMs: Duration = 60_000;
 
-/** Before this cluster version, nobody can be told that a node comes back. */
+/** Before this cluster version, a node cannot announce that it will return. */
 const announcingVersion = 3;
 
-/** The latest heartbeat given up, and the times within the window. */
+/** The last heartbeat whose lease was relinquished, and the times of that within the window. */
 type GivenUp = { through: number; times: Instant[] };
 
 /** The states of nodes during one leadership. */
 export class NodeStates {
   readonly #givenUp = new Map<string, GivenUp>();
-  /** Since when this leader has seen a process rest after it gave up too often. */
+  /** Since when this leader has seen a process drained for relinquishing its lease too often. */
   readonly #resting = new Map<string, Instant>();
   /** Shards whose primary was unfenced at this epoch: they resume at a new one. */
   readonly #resume = new Map<ShardId, Epoch>();
@@ -116,10 +116,10 @@ export class NodeStates {
     return given.times.length >= 2;
   }
 
-  /** Whether enough others can hold all copies: a busy machine must not drain itself. */
+  /** Whether enough others can hold all replicas: a busy machine must not drain itself. */
   #canRest(view: RosterEntry, { roster, state }: LeaderView, book: ProposalBook): boolean {
     const others = roster.active.filter(({ member, record }) => {
-      // One that is about to rest cannot.
+      // A node that is about to be drained does not count.
       return !book.isNodeBusy(record.id) && !sameMember(member, view.member);
     });
     return others.length >= state.settings.copies;

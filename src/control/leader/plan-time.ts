@@ -5,7 +5,7 @@ import { earlier, type Instant, never } from "../../base/time.js";
 
 /** The present as one plan sees it. It notes the moments that the plan waits for. */
 export class PlanTime {
-  /** For notes of when something began. Compare moments by `hasCome`, or nobody wakes the plan. */
+  /** For recording start times. Test deadlines with `hasCome`, or no planning pass is scheduled. */
   readonly now: Instant;
   #next: Instant = never;
 
@@ -13,7 +13,7 @@ export class PlanTime {
     this.now = now;
   }
 
-  /** Whether this moment has come. If not, the leader plans anew when it does. */
+  /** Whether this time has been reached. If not, the leader plans again when it is. */
   hasCome(moment: Instant): boolean {
     if (this.now >= moment) return true;
     // ⚑ plan-wakes-in-time

@@ -37,7 +37,7 @@ export class PositionRounds {
   /** How long a round waits at least, now and in the one before. */
   #patience = { now: positionWaitMs.first, before: positionWaitMs.first };
 
-  /** @param numbersAfter tells the rounds from others of the same leader */
+  /** @param numbersAfter distinguishes these rounds from others of the same leader */
   constructor(term: Term, numbersAfter = 0) {
     this.#term = term;
     this.#lastNumber = numbersAfter;
@@ -112,8 +112,8 @@ export class PositionRounds {
   }
 
   /**
-   * The last round decided too little, since only a silent candidate can have the rest. The next
-   * one waits longer for it. Otherwise its answer would come too late each time.
+   * The last round was inconclusive, since only an unresponsive candidate can have the missing
+   * records. The next one waits longer for it; otherwise its response would always be too late.
    */
   waitLonger(): void {
     this.#patience.now = Math.min(2 * this.#patience.before, positionWaitMs.most);

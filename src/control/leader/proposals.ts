@@ -24,7 +24,7 @@ type Entry = { readonly scope: ProposalScope; heldUntil: Instant | undefined };
 /** Keeps proposals from their creation until their result is known. */
 export class ProposalBook {
   #lastToken = 0;
-  /** Under way, or refused a moment ago. */
+  /** In flight, or recently rejected. */
   readonly #entries = new Map<number, Entry>();
   readonly #shards = new Set<ShardId>();
   readonly #nodes = new Set<NodeId>();

@@ -57,7 +57,7 @@ export class LeaseRounds {
     return startedAt === undefined ? undefined : now - startedAt;
   }
 
-  /** Gives up rounds that are older than any lease they could confirm. */
+  /** Abandons rounds that are older than any lease they could confirm. */
   expire(now: Instant, age: Duration): readonly number[] {
     const expired: number[] = [];
     for (const [token, startedAt] of this.#startedAt) {

@@ -15,7 +15,7 @@ const restMsMax: Duration = 30_000;
 export type PlanBasis = {
   readonly state: ControlState;
   readonly roster: Roster;
-  /** Counts the changes of the proposals under way. */
+  /** Counts the changes of the proposals in flight. */
   readonly proposals: number;
 };
 

@@ -14,9 +14,9 @@ export type RosterEntry = {
   readonly member: Member;
   /** The last heartbeat of the current incarnation in this leadership. */
   readonly heartbeat: Heartbeat | undefined;
-  /** Heard within a lease, and neither fenced nor about to be: may be given work. */
+  /** Sent a heartbeat within a lease, and is not fenced or about to be: may be given work. */
   readonly live: boolean;
-  /** Fenced, but heard within a lease. */
+  /** Fenced, but sent a heartbeat within a lease. */
   readonly returned: boolean;
   /** Not fenced yet, and silent for a lease. */
   readonly missing: boolean;
@@ -78,7 +78,7 @@ export class Roster {
 export type LeaderView = {
   readonly state: ControlState;
   readonly roster: Roster;
-  /** Shards whose joining copies nobody should wait for. */
+  /** Shards whose joining replicas are too slow to wait for. */
   readonly slow: ReadonlySet<ShardId>;
   readonly time: PlanTime;
 };

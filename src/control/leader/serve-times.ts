@@ -11,14 +11,14 @@ import type { ControlState } from "../state/control-state.js";
 /** A shard's bound, and when this leader saw the present epoch begin. */
 type ServeTime = { notBefore: Instant; epochSeenAt: Instant };
 
-/** For how long a process is told the waits of a shard that it took over. */
+/** For how long a new primary is sent the takeover wait of its shard. */
 const freshMs = ({ settings }: ControlState): Duration => 3 * fullLease(settings);
 
 export type ServeObservation = {
   readonly before: ControlState;
   readonly after: ControlState;
   readonly now: Instant;
-  /** When the process's lease has surely ended, whoever granted it; ask after its freeze. */
+  /** When the process's lease is certain to have expired. Call it after renewals have stopped. */
   readonly leaseEnd: (member: Member) => Instant;
 };
 
@@ -28,8 +28,8 @@ export class ServeTimes {
   /** Leases of earlier leaders may last until then. */
   readonly #floor: Instant;
   /**
-   * The shards that each node took over fenced a short while ago, and perhaps some that it no
-   * longer leads: a grant looks at these alone.
+   * The shards that each node recently took over from a fenced primary, and perhaps some that it
+   * has since lost. A lease renewal checks only these.
    */
   readonly #fresh = new Map<NodeId, Set<ShardId>>();
 
@@ -60,14 +60,15 @@ export class ServeTimes {
     }
   }
 
-  /** Nobody may answer for the shard before this. */
+  /** No node may serve the shard before this time. */
   notBefore(shard: ShardId): Instant {
     return this.#times.get(shard)?.notBefore ?? this.#floor;
   }
 
   /**
-   * The waits to tell a process: one for every shard it took over fenced, until it has surely
-   * waited by itself. Repeated, since a confirmation may be lost.
+   * The takeover waits to send to a process: one for each shard that it took over from a fenced
+   * primary, until its own wait must have ended. They are repeated, since a confirmation may be
+   * lost.
    */
   waitsOf(member: Member, state: ControlState, now: Instant): readonly ServeAfter[] {
     const waits: ServeAfter[] = [];
@@ -108,7 +109,7 @@ function judge(bound: Instant, earlier: Shard, shard: Shard, seen: ServeObservat
     return replaced ? later(bound, seen.leaseEnd(old)) : bound;
   }
   // A release ends every earlier lease, since a primary releases only after its own takeover wait.
-  // But an aborted hand-over installs the same process again, and its wait goes on.
+  // But an aborted handover installs the same process again, and its wait continues.
   if (shard.takeover === "clean") {
     return sameMember(old, shard.primary) ? bound : longAgo;
   }

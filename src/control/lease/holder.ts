@@ -34,7 +34,7 @@ export type ConfirmOutcome = "renewed" | "foreign" | "unknown" | "gave-up" | "ex
 
 /** Heartbeats remembered for their confirmations; older ones can no longer renew the lease. */
 const sentMax = 64;
-/** A shorter lag never makes a node give up, however short the lease. */
+/** A shorter lag never makes a node relinquish its lease, however short the lease. */
 const lagFloorMs = 150;
 
 /** The leases of one process. */
@@ -72,7 +72,7 @@ export class LeaseHolder {
     return this.#nextAt;
   }
 
-  /** Makes a heartbeat due at once, for news that the leader needs soon. */
+  /** Makes a heartbeat due at once, for information that the leader needs soon. */
   hurry(): void {
     this.#nextAt = longAgo;
   }
@@ -136,7 +136,7 @@ export class LeaseHolder {
     return false;
   }
 
-  /** Gives up the lease: confirmations of earlier heartbeats no longer count. */
+  /** Relinquishes the lease: confirmations of earlier heartbeats no longer count. */
   giveUp(): void {
     this.#gaveUpThrough = this.#lastSeq;
     this.#withoutLease = true;
@@ -146,7 +146,7 @@ export class LeaseHolder {
     this.hurry();
   }
 
-  /** The greatest heartbeat given up, until the lease is renewed; else 0. */
+  /** The last heartbeat whose lease was relinquished, until the lease is renewed; otherwise 0. */
   get gaveUpThrough(): number {
     return this.#withoutLease ? this.#gaveUpThrough : 0;
   }
@@ -160,7 +160,7 @@ export class LeaseHolder {
     return end;
   }
 
-  /** Gives up after two samples in a row above the threshold without a renewal between. */
+  /** Relinquishes the lease after two consecutive high lag samples with no renewal in between. */
   #judgeLag(lagMs: Duration): void {
     const lagged = lagMs > Math.max(this.#settings.leaseMs / 4, lagFloorMs);
     if (lagged && this.#laggedBefore && !this.#renewed) this.giveUp();

@@ -15,7 +15,7 @@ export function askedForLease(settings: Settings, goal: Duration): Settings {
 }
 
 /**
- * The same, with as much more patience for copies as leases are longer than usual.
+ * The same, with the replica timeouts extended as much as the lease is.
  * @param usualMs the usual lease while a slow machine needs longer ones; undefined = this is it
  */
 export function withPatience(
@@ -29,7 +29,7 @@ export function withPatience(
   return askedForLease({ ...settings, inSyncTimeoutMs, leaseUsualMs: usualMs }, goal);
 }
 
-/** The settings after the next step; unchanged if no change is under way. */
+/** The settings after the next step; unchanged if no change is in progress. */
 export function nextLeaseStep(settings: Settings): Settings {
   const { leaseGoalMs: goal, leaseMs } = settings;
   if (goal === undefined) return settings;
@@ -49,7 +49,7 @@ export class LeaseChange {
   /** Since when this leader has granted by the present settings. */
   #since: Instant = longAgo;
 
-  /** When to take the next step; `never` if no change is under way. */
+  /** When to take the next step; `never` if no change is in progress. */
   dueAt(settings: Settings, now: Instant): Instant {
     if (settings !== this.#settings) {
       this.#settings = settings;

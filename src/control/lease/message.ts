@@ -47,30 +47,30 @@ const primaryReport = struct({
 /** A primary's promise never to serve, ack or change the in-sync set at this epoch again. */
 const releasedShard = struct({
   ...shardAtEpoch.fields,
-  /** The hand-over it answers. */
+  /** The handover it answers. */
   operation: counter(),
   lastSequence: counter<Sequence>(),
   /** The shard's time, read at the same instant for all shards of the heartbeat. */
   time: lackable(since(3, optional(counter<ShardTime>()), undefined), undefined),
 });
 
-/** How much longer nobody may answer for a shard, milliseconds from receipt. */
+/** How much longer the shard must not be served, in milliseconds from receipt. */
 const serveAfter = struct({ ...shardAtEpoch.fields, remainingMs: counter() });
 
-/** The position of one copy. */
+/** The position of one replica. */
 const positionReport = struct({
   ...shardAtEpoch.fields,
-  /** The last epoch of the copy's lineage. */
+  /** The last epoch of the replica's lineage. */
   tailEpoch: counter<Epoch>(),
   position: counter<Sequence>(),
   /** It is preparing a rewind; `position` is that of its old state. */
   staged: flag,
 });
 
-/** Permits whose loads may still run, although nobody can say when they end (PROTOCOL §C5). */
+/** Permits whose loads may still run, and whose completion will not be reported (PROTOCOL §C5). */
 const lostPermits = struct({
   lost: counter(),
-  /** Milliseconds from receipt until all of these loads are surely over. */
+  /** Milliseconds from receipt until all of these loads must have ended. */
   lostMs: counter(),
 });
 
@@ -81,7 +81,7 @@ const originReport = struct({
   held: counter(),
   /** The permits that it could use now. */
   wanted: counter(),
-  /** As it last heard from a leader. */
+  /** As last received from a leader. */
   ...lostPermits.fields,
 });
 
@@ -143,14 +143,14 @@ const leaseMessage = union(
       /** The answer to the heartbeat's `origins`. */
       origins: lackable(since(2, optional(list(originGrant)), undefined), undefined),
     }),
-    /** Asks a candidate for the positions of its copies. */
+    /** Asks a candidate for the positions of its replicas. */
     "position-query": struct({
       term: counter<Term>(),
       round: counter(),
       /** `epoch` is the one to be closed. */
       shards: list(shardAtEpoch),
     }),
-    /** Repeats the query's term and round; leaves out shards without a copy. */
+    /** Repeats the query's term and round; leaves out shards without a replica. */
     "position-answer": struct({
       term: counter<Term>(),
       round: counter(),
@@ -158,16 +158,16 @@ const leaseMessage = union(
       answers: list(positionReport),
     }),
     /**
-     * The leader asks a primary to release shards, repeatedly until an entry ends the hand-over. It
+     * The leader asks a primary to release shards, repeatedly until an entry ends the handover. It
      * counts only while the primary's own map has the operation as the shard's `pendingOp`.
      */
     "release-request": struct({
       items: list(struct({ ...shardAtEpoch.fields, operation: counter(), to: member })),
     }),
     /**
-     * The leader asks a primary to remove a superfluous copy from the in-sync set and not to add it
-     * again for a while. Repeated until the copy is out of the set; then it is dropped. If the
-     * leader needs the copy after all, the primary adds it again later.
+     * The leader asks a primary to remove a superfluous replica from the in-sync set and not to add
+     * it again for a while. Repeated until the replica is out of the set; then it is dropped. If
+     * the leader needs the replica after all, the primary adds it again later.
      */
     "drop-request": struct({
       items: list(
@@ -179,7 +179,10 @@ const leaseMessage = union(
         }),
       ),
     }),
-    /** Asks a node whom it hears: a cut link looks like the death of everything behind it. */
+    /**
+     * An indirect probe: asks a node which peers it can reach. To the leader, a broken link is
+     * indistinguishable from the failure of the nodes behind it.
+     */
     "hearing-query": kindSince(
       3,
       struct({

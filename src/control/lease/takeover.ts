@@ -26,10 +26,9 @@ export class TakeoverWaits {
   }
 
   /**
-   * This process applied that it is the primary of `shard`, at its present epoch.
-   * If it also led the epoch just before, nobody else served in between, and its own wait
-   * continues: an aborted hand-over or a resumption neither extends nor shortens it ⚑. A clean
-   * takeover needs no wait.
+   * This process applied that it is the primary of `shard`, at its present epoch. If it also led
+   * the epoch just before, nobody else served in between, and its own wait continues: an aborted
+   * handover or a resumption neither extends nor shortens it ⚑. A clean takeover needs no wait.
    */
   learned(shard: TakenOver, now: Instant): void {
     const before = this.#waits.get(shard.id);

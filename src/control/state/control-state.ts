@@ -50,8 +50,8 @@ const node = joined(
      */
     provesPredecessorDead: flag,
     /**
-     * The leader's wall clock when the process announced that it ends and its node comes back with
-     * its copies; undefined = it did not.
+     * The leader's wall clock when the process announced a graceful shutdown, after which its node
+     * returns with its replicas; undefined = it did not.
      */
     leftAt: lackable(since(3, optional(double()), undefined), undefined),
     /** Set from when it joins until it has its share of the shards, or an operator objects. */
@@ -94,7 +94,9 @@ export function readModeOf({ config, hasReadMode }: NamespaceRecord): ReadMode {
   return hasReadMode === true ? config.readMode : "linearizable";
 }
 
-/** `closed` = a later record tells; `lossy` = writes may be lost, and deleted items back. */
+/**
+ * `closed` = a later record has the outcome; `lossy` = writes may be lost, and deleted items back.
+ */
 const durableOutcomes = ["closed", "exact", "lossy", "lost"] as const;
 
 /** The writes that a failover may have lost. */
@@ -102,7 +104,7 @@ const loss = struct({
   shard: counter<ShardId>(),
   fromEpoch: counter<Epoch>(),
   toEpoch: counter<Epoch>(),
-  /** The copy that had the missing records. */
+  /** The replica that had the missing records. */
   from: optional(member),
   clean: flag,
   /** Every record up to this sequence was kept; 0 after a cold start. */
@@ -129,7 +131,7 @@ const historyRow = struct({
   from: text(),
   to: text(),
   reason: text(),
-  /** The user who asked for it; undefined = the cluster itself, or nobody in particular. */
+  /** The user who asked for it; undefined = the cluster itself, or an anonymous user. */
   by: lackable(since(2, optional(text()), undefined), undefined),
 });
 export type HistoryRow = ValueOf<typeof historyRow>;
@@ -160,7 +162,7 @@ export const storedState = struct({
   /** By shard id, dense. */
   shards: list(shard),
   namespaces: by(namespace, ({ name }) => name, SortedMap.of),
-  /** By id: those under way and the latest that ended. */
+  /** By id: those in progress and the latest that ended. */
   operations: by(operation, ({ id }) => id, SortedMap.of),
   /** Operations begun so far, which is also the greatest operation id. */
   operationsBegun: counter(),
@@ -185,7 +187,7 @@ export const storedState = struct({
 export type ControlState = ValueOf<typeof storedState> & {
   /** Which formats and rules the cluster uses; see model/cluster-version.ts. */
   readonly clusterVersion: ClusterVersion;
-  /** The few operations that are under way. */
+  /** The few operations that are in progress. */
   readonly underWay: Operations;
 };
 

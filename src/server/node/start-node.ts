@@ -60,7 +60,7 @@ export type RunningNode = {
   readonly logger: PinoLogger;
   /** Hands over the shards that this node leads, within at most this many milliseconds. */
   leave(budgetMs: number): Promise<void>;
-  /** Writes down what the copies hold, for at most so many milliseconds; serves no more. */
+  /** Stops serving, and writes the shutdown checkpoint for at most `budgetMs`. */
   seal(budgetMs: number): Promise<void>;
   /** Stops everything. A second call waits for the first. */
   stop(): Promise<void>;
@@ -223,9 +223,12 @@ function topologyOf(node: NodeDriver): ConstructorParameters<typeof GrpcServer>[
   return { self, state: () => node.state, onState: (listener) => machine.listen(listener) };
 }
 
-/** Milliseconds for the hand-over after a signal. */
+/** Milliseconds for the handover after a signal. */
 const handOverMs = 3000;
-/** Bytes that a slow disk writes in a millisecond: a node must have the time to keep its copies. */
+/**
+ * Bytes that a slow disk writes in a millisecond: a node must have the time to write its
+ * checkpoint.
+ */
 const writtenPerMs = 50_000;
 
 function leaving(node: NodeDriver, grpc: GrpcServer): RunningNode["leave"] {
@@ -337,7 +340,7 @@ function endings(node: NodeDriver, stop: () => Promise<void>): Pick<RunningNode,
     seal: (budgetMs) => {
       const deadline = after(systemClock.now(), budgetMs - syncMs);
       sealed ??= new Promise((done) => {
-        // A disk may hang, but whoever stops the node does not wait longer.
+        // The disk may hang, but the shutdown must not wait longer.
         const late = setTimeout(() => {
           const reason = "timed out waiting for the disk";
           node.options.ports.logger.warn("shutdown checkpoint failed", { reason });
