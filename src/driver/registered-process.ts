@@ -1,4 +1,5 @@
-// The parts of a node that exist only while its process is registered: its replicas and its lease.
+// The parts of a node that exist only while its process is registered with the control plane: its
+// replicas and its lease.
 
 import { Random } from "../base/random.js";
 import type { Command } from "../control/commands/command.js";

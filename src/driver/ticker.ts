@@ -1,5 +1,6 @@
-// Schedules a node's ticks (PROTOCOL §5). A busy node runs full ticks. An idle one only sends
-// heartbeats, as rarely as possible and preferably when it is awake anyway.
+// Schedules a node's periodic timer, or tick (PROTOCOL §5). A busy node checks all its deadlines on
+// every tick. An idle one only sends heartbeats, as rarely as possible and preferably when it is
+// awake anyway.
 
 import {
   after,

@@ -226,7 +226,7 @@ async function register(
       links: others.join(","),
       fix: `cachectl cluster set links=${names.join(",")}`,
     };
-    onWarning("the cluster setting links names targets that this worker does not serve", fields);
+    onWarning("the cluster's `links` setting has targets that this worker does not serve", fields);
   }
   if (names.every((name) => links.includes(name))) return;
   const all = [...others, ...names].join(",");

@@ -1,5 +1,5 @@
-// Counts events of a run that neither the control state nor the nodes' metrics show, for the
-// coverage.
+// Counts events of a simulated run that neither the control state nor the metrics show, so that the
+// suite can report which situations it has exercised.
 
 /** Counts since the world began. */
 export type Facts = {

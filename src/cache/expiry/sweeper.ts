@@ -1,5 +1,5 @@
-// Frees invalidated and expired items. Each replica sweeps independently, without replicating it,
-// but only up to the acknowledged sequence, since later records may be rolled back.
+// Frees invalidated and expired items. Each replica sweeps independently, but only up to the
+// acknowledged sequence, since later records may be rolled back.
 
 import type { Sequence } from "../../model/ids.js";
 import { walkEnd } from "../../model/shard-store.js";

@@ -1,5 +1,5 @@
 // Computes how long a new primary must wait before serving: until the leases of all primaries since
-// the last clean takeover have expired (PROTOCOL §6.4).
+// the last graceful change of primary have expired (PROTOCOL §6.4).
 
 import { after, type Duration, type Instant, later, longAgo } from "../../base/time.js";
 import type { NodeId, ShardId } from "../../model/ids.js";

@@ -165,7 +165,8 @@ function brokenUnderWay({ operations, underWay }: ControlState): Broken {
   for (const operation of operations.values()) {
     const { id, phase } = operation;
     const isOpen = phase === "releasing" || phase === "queued" || phase === "moving";
-    if (isOpen !== isUnderWay(operation)) return `operation ${id} is ${phase} and has ended`;
+    if (isOpen !== isUnderWay(operation))
+      return `operation ${id} has an inconsistent phase: ${phase}`;
     if (!isOpen) continue;
     if (underWay.get(id) !== operation)
       return `operation ${id} is missing from the running operations`;
