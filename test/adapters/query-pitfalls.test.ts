@@ -194,7 +194,7 @@ describe.skipIf(isMissing)("pitfalls of cached queries", () => {
       "select * from items order by RANDOM ()": "it calls random",
       "select current_date": "it contains current_date",
       "select * from items for update": "it locks rows",
-      "select current_setting('app.user', true)": "it reads a setting",
+      "select current_setting('app.user', true)": "it reads a session setting",
     };
     for (const [query, reason] of Object.entries(reasons)) {
       const run = () => cachedDrizzle(scene.cache, db.execute(sql.raw(query)), { tables });
@@ -203,7 +203,7 @@ describe.skipIf(isMissing)("pitfalls of cached queries", () => {
     const whole = (table: keyof Tables, more: QueryOptions = {}) =>
       outcomeOf(() => through(kysely.selectFrom(table).selectAll(), { tables, ...more }));
     expect(await whole("recent")).toContain("CURRENT_DATE");
-    expect(await whole("mine")).toContain("it reads a setting");
+    expect(await whole("mine")).toContain("it reads a session setting");
     expect(await whole("frozen")).toContain("is a materialized view");
     expect(await whole("timed", { scope: "a" })).toContain("public.timed calls now");
   });

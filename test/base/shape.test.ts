@@ -74,7 +74,7 @@ describe("a described record", () => {
     expect(list(order).wrong?.([plain, tooMany])).toBe(`[1] ${sentence}`);
     const sent = new Reader(bytesOf(tooMany, 2)).at(2);
     expect(() => order.read(sent)).toThrow(DecodeError);
-    expect(() => order.read(new Reader(new Uint8Array([1, 99])))).toThrow("is no letter");
+    expect(() => order.read(new Reader(new Uint8Array([1, 99])))).toThrow("not a valid letter");
   });
 });
 

@@ -118,7 +118,7 @@ describe("brokenInvariant", () => {
     const pendingOp = 1;
     const configVersion = (machine.index + 1) as never;
     const other = { ...machine.shard(1), pendingOp, configVersion };
-    expect(said(machine, { shards: [machine.shard(0), other] })).toContain("another's");
+    expect(said(machine, { shards: [machine.shard(0), other] })).toContain("another shard");
   });
 
   it("sees namespaces whose versions fall or run ahead", () => {
@@ -128,8 +128,8 @@ describe("brokenInvariant", () => {
     const { mapVersion } = machine.state;
     const with_ = (change: Partial<NamespaceRecord>) =>
       said(machine, { mapVersion, namespaces: new Map([["default", { ...record, ...change }]]) });
-    expect(with_({ version: 0 })).toContain("fell");
-    expect(with_({ generation: 0 })).toContain("fell");
+    expect(with_({ version: 0 })).toContain("decreased");
+    expect(with_({ generation: 0 })).toContain("decreased");
     expect(with_({ effectiveVersion: 99 })).toContain("before it is committed");
     expect(with_({ id: 0 as never })).toContain("older id");
     expect(with_({ name: "other" })).toContain("is called");
