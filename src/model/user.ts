@@ -81,7 +81,7 @@ const grantPattern = /^(?:[A-Za-z0-9._-]{1,128}|[A-Za-z0-9._-]{0,127}\*)$/;
 export function grantProblem({ namespaces }: Grant): string | undefined {
   if (grantPattern.test(namespaces)) return undefined;
   const shown = JSON.stringify(namespaces.slice(0, 200));
-  return `invalid namespace pattern ${shown}: use a name, a prefix such as team-*, or * for all`;
+  return `${shown} names no namespaces: give a name, a beginning as team-*, or * for all`;
 }
 
 /** The roles that occur in the grants, each with its sorted namespaces. */

@@ -52,7 +52,7 @@ it("keeps each grant once", () => {
 it("tells patterns of namespaces and tokens from other text", () => {
   const problem = (namespaces: string) => grantProblem({ role: "reader", namespaces });
   for (const good of ["a", "team-*", "*"]) expect(problem(good)).toBeUndefined();
-  for (const bad of ["", "a*b", "**", "a b"]) expect(problem(bad)).toContain("namespace pattern");
+  for (const bad of ["", "a*b", "**", "a b"]) expect(problem(bad)).toContain("names no namespaces");
   const secret = "s".repeat(43);
   expect(tokenIdOf(`hf_0123456789ab_${secret}`)).toBe("0123456789ab");
   expect(tokenIdOf(`hf_0123456789ab_${secret}s`)).toBeUndefined();
