@@ -12,6 +12,7 @@ import type {
   GroupRecord,
   SetRecord,
 } from "../model/data-record.js";
+import type { RequestIdentity } from "../model/data-request.js";
 import type { NamespaceId, Sequence, ShardId, ShardTime, Slot } from "../model/ids.js";
 import { ItemCursor, type ItemRun } from "../model/item-run.js";
 import type { RoomAccount, ShardUsage } from "../model/memory/room.js";
@@ -142,6 +143,10 @@ export class CacheShardStore implements ShardStore {
 
   pagesOfPlain(item: PlainItem): StepPages | undefined {
     return pagesOfPlain(this.#state, item);
+  }
+
+  isNew(identity: RequestIdentity): boolean {
+    return this.#state.dedupe.isNew(identity);
   }
 
   behindMs(slot: Slot): number {

@@ -68,6 +68,7 @@ const methods = [
   "redis-activity",
   "links",
   "data-batch",
+  "data-commands",
   "message-part",
   "shard-usage",
   "invalidate-4",

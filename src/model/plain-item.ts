@@ -46,6 +46,8 @@ export class PlainItem implements SetRecord, Dedupe {
   stamp = 0 as Sequence;
   expiresAt = 0 as ShardTime;
   insync = false;
+  /** The reply to a forwarded Redis command (resp/reply-code.ts); 0 = it is a native set. */
+  replyCode = 0;
 
   /** Where the whole record lies in `view`, if it came from another node; otherwise both 0. */
   recordAt = 0;
@@ -107,8 +109,8 @@ export class PlainItem implements SetRecord, Dedupe {
   }
 
   get outcome(): MutationOutcome {
-    const { expiresAt } = this;
-    return expiresAt === 0 ? storedForGood : { status: "STORED", value: 0, expiresAt };
+    const { expiresAt, replyCode: value } = this;
+    return expiresAt === 0 && value === 0 ? storedForGood : { status: "STORED", value, expiresAt };
   }
 
   get kind(): "set" {

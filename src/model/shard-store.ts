@@ -21,6 +21,7 @@ import type {
   FillRequest,
   IncrementRequest,
   InvalidateShardRequest,
+  RequestIdentity,
   SetRequest,
   StepRequest,
   TouchRequest,
@@ -266,6 +267,8 @@ export type ShardStore = {
   readPlain(item: PlainItem, out: ReadResult): boolean;
   /** The pages of the item that was read, if it has any. They are valid until the next write. */
   pagesOfPlain(item: PlainItem): StepPages | undefined;
+  /** Whether no write with this identity has been applied. */
+  isNew(identity: RequestIdentity): boolean;
   /** How far the clock of a slot's atomic operations is behind the shard's, after a merge. */
   behindMs(slot: Slot): number;
   /** When the item that was read has been written. */

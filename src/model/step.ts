@@ -2,6 +2,7 @@
 // items of one slot on the shard's primary (PROTOCOL §16). The Redis engine implements it, and is
 // injected at startup.
 
+import { counter, message } from "../base/shape.js";
 import type { PageEdit } from "./data-record.js";
 import type { Sequence, ShardTime } from "./ids.js";
 import type { NamespaceConfig, StoredConfig } from "./namespace-config.js";
@@ -15,6 +16,10 @@ export type StepPayload = Uint8Array | { readonly length: number; encode(): Uint
 export function payloadBytes(payload: StepPayload): Uint8Array {
   return payload instanceof Uint8Array ? payload : payload.encode();
 }
+
+export const codedResultFormat = 18;
+/** The result of a step that repeats a batched command, whose record has only a reply code. */
+export const codedResult = message(counter(), { what: "a result", format: codedResultFormat });
 
 /** An item as a step sees it, including changes that the step makes after getting it. */
 export type StepItem = {

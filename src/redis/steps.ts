@@ -20,7 +20,9 @@ import {
   within,
 } from "../base/shape.js";
 import type { ClusterVersion } from "../model/cluster-version.js";
-import type { RespVersion } from "../resp/reply-writer.js";
+import { codedResult, codedResultFormat } from "../model/step.js";
+import { replyOfCode } from "../resp/reply-code.js";
+import { encodeReplies, type RespVersion } from "../resp/reply-writer.js";
 import type { Args } from "./types/args.js";
 import type { SeenKey } from "./types/items.js";
 
@@ -141,7 +143,7 @@ export class LocalCall extends PreparedCall {
   }
 
   resultOf(payload: Uint8Array): StepResult {
-    return (payload.length === 0 && this.#result) || decodeResult(payload);
+    return (payload.length === 0 && this.#result) || decodeResult(payload, this.step.version);
   }
 }
 
@@ -221,7 +223,12 @@ const result = message(stepResult);
 const announcedResult = message(stepResult, { what: "a result", format: newestFormat }, 3);
 const orderedResult = message(stepResult, { what: "a result", format: orderedFormat }, 4);
 
-export function decodeResult(payload: Uint8Array): StepResult {
+export function decodeResult(payload: Uint8Array, version: RespVersion = 2): StepResult {
+  if (payload[0] === codedResultFormat) {
+    const replies = encodeReplies([replyOfCode(codedResult.decode(payload))], version);
+    const nothingElse = { seen: [], elsewhere: undefined, messages: [], events: [] };
+    return { isAborted: false, replies, isChanged: true, ...nothingElse };
+  }
   if (payload[0] === orderedFormat) return orderedResult.decode(payload);
   return (payload[0] === newestFormat ? announcedResult : result).decode(payload);
 }

@@ -13,9 +13,7 @@ import { noClient, noTags, PlainItem } from "../model/plain-item.js";
 const setCode = 3;
 const two28 = 2 ** 28;
 /** The most bytes of a record besides key, value and client. */
-const fieldBytesMax = 96;
-/** An outcome's status, sign and value, all 0, and its expiry. */
-const outcomeBytes = 11;
+const fieldBytesMax = 104;
 
 /** The most items that are kept for the next frame. */
 const reusedMax = 1024;
@@ -78,9 +76,11 @@ function putOutcome(to: DataView, start: number, item: PlainItem): number {
   copyRange(to, at, item.view, item.clientAt, length);
   at = putLarge(to, at + length, item.requestSeq);
   at = putLarge(to, at, item.ackedUpTo);
-  to.setInt32(at, 0, true);
-  to.setFloat64(at + 3, item.expiresAt, true);
-  return at + outcomeBytes;
+  // The outcome's status, and the sign of its value.
+  to.setUint16(at, 0, true);
+  at = putLarge(to, at + 2, item.replyCode);
+  to.setFloat64(at, item.expiresAt, true);
+  return at + 8;
 }
 
 /** A varint below 2³¹. */
@@ -194,8 +194,9 @@ export class PlainReader {
     item.requestSeq = this.#varint();
     item.ackedUpTo = this.#varint();
     const at = this.#at;
-    this.#at += 3;
-    const isStored = bytes[at] === 0 && bytes[at + 1] === 0 && bytes[at + 2] === 0;
+    this.#at += 2;
+    const isStored = bytes[at] === 0 && bytes[at + 1] === 0;
+    item.replyCode = this.#varint();
     return isStored && this.#float() === item.expiresAt;
   }
 

@@ -124,6 +124,12 @@ export class Primary {
     return this.#inSync.leastCount;
   }
 
+  get acksAtOnce(): boolean {
+    const { store, journal } = this.#copy;
+    const isJournaled = store.durable.length > 0 || !journal.isReady || !this.#copy.isJournaled();
+    return this.#inSync.isAlone && !isJournaled;
+  }
+
   /** The completed release, if any. */
   get released(): Release | undefined {
     return this.#released;

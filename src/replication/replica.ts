@@ -311,6 +311,11 @@ export class Replica {
     return this.#primary?.inSyncCount ?? this.#shard?.inSync.length ?? 0;
   }
 
+  /** Whether a record is acknowledged when it is logged: no replica or journal must confirm it. */
+  acksAtOnce(): boolean {
+    return this.#primary?.acksAtOnce === true;
+  }
+
   /** At a primary: every in-sync set that may be committed by now. */
   inSyncSets(): readonly (readonly Member[])[] {
     return this.#primary?.inSyncSets ?? [this.#shard?.inSync ?? []];

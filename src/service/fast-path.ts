@@ -47,7 +47,7 @@ export class FastPathRoute {
   gets: MeteredRequests | undefined = undefined;
   loads: MeteredRequests | undefined = undefined;
   sets: MeteredRequests | undefined = undefined;
-  steps: MeteredRequests | undefined = undefined;
+  lastMeter: MeteredRequests | undefined = undefined;
 
   constructor(record: NamespaceRecord) {
     const { config } = record;
@@ -117,6 +117,12 @@ export class FastPath {
     return this.#shards !== undefined;
   }
 
+  /** The same as {@link routeOf}, outside a batch. */
+  currentRouteOf(namespace: string): FastPathRoute | undefined {
+    if (this.#node.state !== this.#state) this.#followState();
+    return this.routeOf(namespace);
+  }
+
   /** undefined = this node knows no such namespace. Call it after `begin`. */
   routeOf(namespace: string): FastPathRoute | undefined {
     if (this.#lastRoute?.name === namespace) return this.#lastRoute;
@@ -171,8 +177,7 @@ export class FastPath {
    */
   start(request: DataRequest): DirectCall | undefined {
     const node = this.#node;
-    if (node.state !== this.#state) this.#followState();
-    const route = this.routeOf(request.namespace);
+    const route = this.currentRouteOf(request.namespace);
     if (route?.isDirect !== true) return undefined;
     // The service gives a read its namespace's mode, which makes the session remember it.
     if (route.readMode === "session" && isRead(request)) return undefined;
@@ -198,10 +203,20 @@ export class FastPath {
     this.#count(this.#meterOf(route, kind));
   }
 
+  /** The same for one that the node of its client will {@link meter}. */
+  countUnmetered(): void {
+    this.#answered++;
+  }
+
+  /** Adds a successful request to the listener's metrics. */
+  meter(namespace: string, kind: DataRequest["kind"], ms: number): void {
+    const route = this.currentRouteOf(namespace);
+    if (route !== undefined) this.#meterOf(route, kind).add(ms, undefined);
+  }
+
   #meterOf(route: FastPathRoute, kind: DataRequest["kind"]): MeteredRequests {
-    if (kind !== "step") return this.#meter.of(kind, route.name);
-    route.steps ??= this.#meter.of(kind, route.name);
-    return route.steps;
+    if (route.lastMeter?.operation !== kind) route.lastMeter = this.#meter.of(kind, route.name);
+    return route.lastMeter;
   }
 
   /** Ends the batch. False = the lease has ended, so none of its answers may leave. */

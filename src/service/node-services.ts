@@ -15,6 +15,8 @@ import { NamespaceStatistics } from "./admin/namespace-statistics.js";
 import { Policies } from "./admin/policies.js";
 import { RegionStatistics } from "./admin/region-statistics.js";
 import { Resharding } from "./admin/resharding.js";
+import { BatchedCommands } from "./batch/batched-commands.js";
+import { type BatchProgram, CommandRunner } from "./batch/command-runner.js";
 import { CacheService } from "./cache-service.js";
 import type { ClientCache } from "./client-cache.js";
 import { ClientConnection } from "./client-connection.js";
@@ -38,6 +40,7 @@ import { RequestMeter } from "./traffic/request-meter.js";
 export type NodeServicesOptions = {
   /** The process id that status reports show. */
   readonly pid: number;
+  readonly batchProgram: BatchProgram;
   /** Splits shards that are this many times above the mean, even without `auto_split`. */
   readonly splitAbove?: number | undefined;
 };
@@ -54,7 +57,7 @@ export type NodeServices<Worker extends WorkerView = WorkerView> = ReturnType<
  */
 export function createNodeServices<Worker extends WorkerView>(
   node: NodeDriver,
-  { pid, splitAbove }: NodeServicesOptions,
+  { pid, batchProgram, splitAbove }: NodeServicesOptions,
 ) {
   useShapeCompiler(shapeCompiler);
   const { clock, timers } = node.options.ports;
@@ -88,7 +91,9 @@ export function createNodeServices<Worker extends WorkerView>(
   const cache = new ImportedCache(withOrigins, imported);
   const invalidations = importedInvalidations(shardInvalidations, gate);
   const meter = new RequestMeter((namespace) => namespaces().has(namespace));
+  const runner = new CommandRunner(new FastPath(dataNode, meter.door("redis")), batchProgram);
   return {
+    batched: new BatchedCommands(dataNode, runner),
     slots,
     shards,
     origins,

@@ -4,7 +4,7 @@ import { afterAll, afterEach, beforeAll, expect, it, vi } from "vitest";
 import { TurnShare } from "../../src/api/admission/turn-share.js";
 import { Random } from "../../src/base/random.js";
 import { connect } from "../../src/sdk/index.js";
-import { BatchView } from "../../src/service/batch-view.js";
+import { BatchView } from "../../src/service/batch/batch-view.js";
 import { FastPath } from "../../src/service/fast-path.js";
 import { eventually } from "../eventually.js";
 import { PlainClient, type Request } from "./plain-client.js";
@@ -81,7 +81,7 @@ it.each<[...Request]>([
 });
 
 const hour = 3600;
-/** What a script does after its first write. Only the first two can succeed in a batch. */
+/** What a script does after its first write. Most of these cannot succeed in a batch. */
 const endings = [
   "return redis.call('GET', KEYS[1])",
   `return redis.call('EXPIRE', KEYS[1], ${hour})`,
@@ -90,6 +90,7 @@ const endings = [
   "return redis.pcall('LLEN', KEYS[1]).err",
   "return redis.pcall('DEL', KEYS[1])",
   "return redis.pcall('INCR', '{' .. KEYS[1] .. '}other')",
+  "redis.call('DEL', KEYS[1]) return redis.call('INCR', KEYS[1])",
   "return #redis.pcall('TIME')",
   "pcall(function() for i = 1, 5000 do end end) return 1",
 ];
@@ -126,6 +127,11 @@ function requestsOf(random: Random): Request[] {
       ["MGET", text, any, "t0"],
       ["HSET", hash, n, "x".repeat(n * 150)],
       ["HDEL", hash, n],
+      random.pick<Request>([
+        ["MSET", text, n, "t0", id],
+        ["GETDEL", text],
+        ["UNLINK", text, any],
+      ]),
       ["HGETALL", hash],
       ["LPUSH", list, n, id],
       ["RPOP", list, n],

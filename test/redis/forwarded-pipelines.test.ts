@@ -12,6 +12,7 @@ import { slotOf } from "../../src/model/slot.js";
 import { createStepProgram } from "../../src/redis/executor.js";
 import { decodeResult, PreparedCall } from "../../src/redis/steps.js";
 import { type CacheClient, connect } from "../../src/sdk/index.js";
+import { BatchedCommands } from "../../src/service/batch/batched-commands.js";
 import { LoneShard } from "../cache/lone-shard.js";
 import { eventually } from "../eventually.js";
 import { type RedisNode, startRedisNode } from "./redis-node.js";
@@ -203,6 +204,39 @@ describe("at a node that forwards", () => {
       expect(await pipelined(other.client(), lines)).toEqual(expected);
     },
   );
+
+  it("batched commands take effect once, with their first replies, if responses are lost", async () => {
+    const random = new Random(7);
+    const lines = times(500, (at): Line => {
+      const [text, hash] = [`text:${random.between(0, 9)}`, `hash:${random.between(0, 9)}`];
+      return random.pick([
+        ["INCRBY", text, random.pick(["1", "-70", "300000000", `${2 ** 51}`])],
+        ["SET", text, `${at}`, random.pick(["NX", "XX", "KEEPTTL"])],
+        ["MSET", text, "1", `text:${at % 10}`, "2"],
+        ["MGET", text, hash, "text:0"],
+        ["HSET", hash, `${at % 7}`, `${at}`],
+        ["HDEL", hash, `${at % 7}`],
+        ["HGETALL", hash],
+        ["EXPIRE", random.pick([text, hash]), "1000", "NX"],
+        [random.pick(["PERSIST", "GET", "GETDEL"]), text],
+      ]);
+    });
+    const [near, far] = [owner.client(), other.client()];
+    await near.flushall();
+    const expected = await pipelined(near, lines);
+    await near.flushall();
+    const { calls } = other.running.node;
+    const call = calls.call.bind(calls);
+    vi.spyOn(calls, "call").mockImplementation((question, done) => {
+      const isLost = question.method === "data-commands" && random.chance(0.3);
+      call(question, (outcome) => done(isLost ? { kind: "timed-out" } : outcome));
+    });
+    const retried = vi.spyOn(BatchedCommands.prototype, "conclude");
+    const replies: string[] = [];
+    for (const line of lines) replies.push(...(await pipelined(far, [line])));
+    expect(replies).toEqual(expected);
+    expect(retried.mock.calls.length).toBeGreaterThan(5);
+  });
 
   it("a command that takes two requests stays in its database when SELECT follows", async () => {
     await owner.client().set("large", "9007199254740999");

@@ -29,6 +29,7 @@ const anyItem = fc
     clientId: fc.stringMatching(/^[a-zä0-9-]{0,40}$/),
     requestSeq: number,
     ackedUpTo: number,
+    replyCode: number,
   })
   .map(({ key, value, ...fields }) => {
     const item = Object.assign(new PlainItem(), fields);

@@ -2,6 +2,7 @@
 // sequence of faults.
 
 import { awaitedReturnScenarios } from "./awaited-returns.js";
+import { batchedCommandScenarios } from "./batched-commands.js";
 import { foundingScenarios } from "./bootstraps.js";
 import { configScenarios } from "./config-scenarios.js";
 import { coordinationScenarios } from "./coordination.js";
@@ -98,6 +99,7 @@ export const directedScenarios: readonly Directed[] = [
   ...whatFailsScenarios,
   ...stepScenarios,
   ...longStepScenarios,
+  ...batchedCommandScenarios,
   ...redisScenarios,
   ...coordinationScenarios,
   ...originScenarios,

@@ -19,6 +19,7 @@ import type { AccessGuard, Caller } from "../admission/guard.js";
 import type { RateLimiter, RateLimiters } from "../admission/rate-limiter.js";
 import type { TurnShare } from "../admission/turn-share.js";
 import { failureReply, notSignedIn, rateLimitError, refusalOf } from "./admission.js";
+import type { Attempts } from "./batch/attempts.js";
 import type { CommandBatch } from "./batch/command-batch.js";
 import type { RespFastPath } from "./batch/fast-path.js";
 import {
@@ -60,6 +61,7 @@ export type ConnectionOptions = {
 export type SharedParts = {
   readonly quick: RespFastPath;
   readonly batch: CommandBatch;
+  readonly attempts: Attempts;
   readonly guard: AccessGuard;
   readonly bounds: RateLimiters;
   readonly index: CommandIndex<Command>;
@@ -544,7 +546,7 @@ export class Connection implements Client, Holder {
 
   /** Runs a command on items. False = earlier requests of its slots have to end first. */
   #run(command: ItemCommand, words: Args): boolean {
-    this.#runs ??= new ItemRuns(this, {
+    this.#runs ??= new ItemRuns(this, this.#options.attempts, {
       isOrdered: this.#isOrdered,
       logger: this.#options.logger,
       open: () => this.#open(),

@@ -119,9 +119,21 @@ export type StepTurn = {
   readonly caller: Caller;
 };
 
+/** Runs the share of a command that has one key, or else calls `fallback` to send it as a step. */
+export type RunOne = (
+  command: ItemCommand,
+  words: Args,
+  slot: Slot,
+  fallback: (command: ItemCommand, words: Args) => MaybeAsync<Reply>,
+) => MaybeAsync<Reply>;
+
+type RunOptions = { readonly turn?: StepTurn | undefined; readonly runOne?: RunOne };
+
 export type StepHow = {
   /** Absent = it does not wait. */
   readonly turn?: StepTurn | undefined;
+  /** The identity of an earlier attempt, which may have taken effect. */
+  readonly repeats?: RequestIdentity;
   readonly work: StepCall["work"];
   readonly isRead: boolean;
   readonly watched?: readonly Watched[];
@@ -193,7 +205,12 @@ export class Data {
   }
 
   /** Runs one command, wherever its keys are. */
-  run(client: DataClient, command: ItemCommand, words: Args, turn?: StepTurn): MaybeAsync<Reply> {
+  run(
+    client: DataClient,
+    command: ItemCommand,
+    words: Args,
+    { turn, runOne }: RunOptions = {},
+  ): MaybeAsync<Reply> {
     const keys = keysOf(command, words);
     const isRead = command.writes !== true;
     // Only primaries know who waits.
@@ -201,7 +218,7 @@ export class Data {
     const keeps = isRead && this.keepsNext(client);
     const how = { work: commandsOf([words]), isRead, keeps, isForCopies, turn };
     if (keys.length > 1 || command.isLong === true) {
-      const reply = this.#runInParts(client, command, words, how);
+      const reply = this.#runInParts(client, command, words, how, runOne);
       if (reply !== undefined) return reply;
     }
     return andThen(this.step(client, keys[0] ?? emptyBytes, how), onlyReply);
@@ -213,6 +230,7 @@ export class Data {
     command: ItemCommand,
     words: Args,
     { isRead, keeps = false, isForCopies = false, turn }: StepHow,
+    runOne: RunOne | undefined,
   ): MaybeAsync<Reply> | undefined {
     const facts = this.options.facts.of(client.namespace);
     const send: SendStep = (key, work) =>
@@ -222,7 +240,7 @@ export class Data {
     if (shares.length > 1) {
       if (client.kind === "cluster" || command.spread === undefined) return errorReply(crossSlot);
       this.checkArguments(client.namespace, command, words);
-      return spread(command, words, shares, send);
+      return spread(command, words, shares, send, runOne);
     }
     const isInParts = command.isLong === true && !isRelayed(client, facts);
     if (!isInParts || facts.clusterVersion < partsSince) return undefined;
@@ -301,7 +319,7 @@ export class Data {
     const { version } = client;
     const step = { version, watched, isKept, work, tag, elementsMax, isAnnounced, longMs };
     const call = new LocalCall(step, present);
-    call.keepsResult = how.turn === undefined;
+    call.keepsResult = how.turn === undefined && how.repeats === undefined;
     const rejection = tooLongForStep(call.length, present);
     if (rejection !== undefined) return rejection;
     const { tracking } = this.options;
@@ -309,7 +327,10 @@ export class Data {
       tracker && isKept ? tracking.sends(tracker, namespace, keeps ? readBy(work) : []) : undefined;
     const sent = { client, namespace, tracker, how, call, isKept, answered };
     const request = requestOf(client, key, how, call);
-    const answer = this.ask(request, client.past, how.turn?.caller, client.queue);
+    const answer =
+      how.repeats === undefined
+        ? this.ask(request, client.past, how.turn?.caller, client.queue)
+        : this.#route(request, { past: client.past, isRepeated: true });
     return answer instanceof Promise
       ? this.#receiveLater(sent, answer)
       : this.#receive(sent, answer);
@@ -410,7 +431,7 @@ export class Data {
     request: DataRequest,
     past: ReadYourWrites | undefined,
     respond: (executed: Executed) => void,
-    { caller, queue, started }: Routing = {},
+    { caller, queue, started, isRepeated = false }: Routing = {},
   ): void {
     const { cache, clock, databases } = this.options;
     const deadline = after(clock.now(), limits.defaultDeadlineMs + waitMsOf(request));
@@ -425,6 +446,7 @@ export class Data {
       caller,
       queue,
       started,
+      isRepeated,
     };
     cache.execute(request, options, (executed) => {
       const isUnknown = !executed.ok && executed.error.code === "UNKNOWN_NAMESPACE";
@@ -482,6 +504,7 @@ type Routing = {
   readonly caller?: Caller | undefined;
   readonly queue?: RequestQueue | undefined;
   readonly started?: DirectCall | undefined;
+  readonly isRepeated?: boolean;
 };
 
 function isRelayed({ isImporter }: DataClient, facts: Facts): boolean {
@@ -495,7 +518,7 @@ function encodedReply(bytes: Uint8Array): Reply {
 function requestOf(
   client: DataClient,
   key: Uint8Array,
-  { isRead, turn, isForCopies }: StepHow,
+  { isRead, turn, repeats, isForCopies }: StepHow,
   call: LocalCall,
 ): StepRequest {
   return {
@@ -507,7 +530,7 @@ function requestOf(
     // An imported value that a failover loses would bring back the value from before it.
     writeConcern: client.isImporter ? "insync" : undefined,
     // A read can be retried without one.
-    identity: isRead ? undefined : turn?.identity,
+    identity: isRead ? undefined : (repeats ?? turn?.identity),
     readMode: isForCopies === true ? client.readMode : "linearizable",
     waitMs: turn?.waitMs ?? 0,
     waitedMs: turn?.waitedMs ?? 0,
@@ -522,32 +545,36 @@ function spread(
   words: Args,
   shares: readonly Share[],
   send: SendStep,
+  runOne: RunOne | undefined,
 ): MaybeAsync<Reply> {
   let bytes = 0;
   let excess: Rejection | undefined;
-  const bounded = (answer: StepAnswer): StepAnswer => {
-    if ("kind" in answer) return answer;
-    for (const reply of answer.replies) bytes += encodedBytes(reply).length;
-    if (bytes <= limits.respSpreadReplyBytesMax) return answer;
+  const bounded = (replies: readonly Reply[]): readonly Reply[] => {
+    for (const reply of replies) bytes += encodedBytes(reply).length;
+    if (bytes <= limits.respSpreadReplyBytesMax) return replies;
     excess ??= errorOf(tooLong(limits.respSpreadReplyBytesMax));
-    return excess;
+    return [excess];
   };
+  const ofOne = (reply: Reply) => bounded([reply]);
+  const ofStep = (answer: StepAnswer) => bounded("kind" in answer ? [answer] : answer.replies);
+  const asStep = (_: ItemCommand, own: Args) =>
+    andThen(send(own[1] ?? emptyBytes, commandsOf([own])), onlyReply);
   let sentBytes = 0;
-  const run = (share: Share): MaybeAsync<StepAnswer> => {
-    if (excess !== undefined) return excess;
+  const run = (share: Share): MaybeAsync<readonly Reply[]> => {
+    if (excess !== undefined) return [excess];
     if (command.spread === "ok")
       for (const at of share.indexes) sentBytes += words[at + 1]?.length ?? 0;
-    return andThen(send(share.key, commandsOf(commandsOfShare(command, words, share))), bounded);
+    const commands = commandsOfShare(command, words, share);
+    return runOne !== undefined && share.indexes.length === 1
+      ? andThen(runOne(command, commands[0] ?? [], share.slot, asStep), ofOne)
+      : andThen(send(share.key, commandsOf(commands)), ofStep);
   };
   const answers = forSlots(
     shares,
     run,
     hasValues(command) ? { bytes: () => bytes + sentBytes, isRead: !command.writes } : undefined,
   );
-  return andThen(answers, (all) => {
-    const replies = all.map((answer) => ("kind" in answer ? [answer] : answer.replies));
-    return joinShares(command, shares, replies);
-  });
+  return andThen(answers, (replies) => joinShares(command, shares, replies));
 }
 
 /** The reply of a step that has one command or script. */

@@ -9,9 +9,10 @@ import { type ItemCommand, keysOf } from "../../redis/commands/command.js";
 import type { Args } from "../../redis/types/args.js";
 import type { Reply } from "../../resp/reply.js";
 import { failureReply } from "./admission.js";
+import { type Attempts, mayAttempt } from "./batch/attempts.js";
 import { BusySlots } from "./busy-slots.js";
 import type { Client, Command } from "./client.js";
-import { commandsOf, type StepAnswer } from "./data.js";
+import { commandsOf, type RunOne, type StepAnswer } from "./data.js";
 import { andThen, type MaybeAsync } from "./maybe-async.js";
 import type { Facts } from "./namespace-facts.js";
 import { plainReply, plainRequest } from "./plain.js";
@@ -59,6 +60,7 @@ const switches = new Set(["select", "hello", "reset"]);
 
 export class ItemRuns {
   readonly #client: Client;
+  readonly #attempts: Attempts;
   readonly #replies: Replies;
   readonly #busy = new BusySlots();
   /** Commands for other nodes that begin when reading pauses, so that they can travel together. */
@@ -74,7 +76,8 @@ export class ItemRuns {
   /** Pipelines that wait until the client has taken replies. */
   readonly #paused: { readonly due: Due; readonly begin: () => void }[] = [];
 
-  constructor(client: Client, replies: Replies) {
+  constructor(client: Client, attempts: Attempts, replies: Replies) {
+    this.#attempts = attempts;
     this.#client = client;
     this.#replies = replies;
   }
@@ -267,7 +270,7 @@ export class ItemRuns {
     const wasHere = this.#leadsAll(slots);
     let reply: MaybeAsync<Reply>;
     try {
-      reply = this.#execute(command, words, facts);
+      reply = this.#execute(command, words, slots, facts);
     } catch (error) {
       reply = failureReply(error, command.name, this.#replies.logger);
     }
@@ -320,9 +323,33 @@ export class ItemRuns {
     this.#replies.await(reply, free, due);
   }
 
-  /** Runs a command as a native request if there is one, and otherwise as a step. */
-  #execute(command: ItemCommand, words: Args, facts: Facts): MaybeAsync<Reply> {
+  #execute(
+    command: ItemCommand,
+    words: Args,
+    slots: readonly Slot[],
+    facts: Facts,
+  ): MaybeAsync<Reply> {
     const client = this.#client;
+    const slot = slots[0];
+    // Only an ordered connection still has the same database when a command falls back.
+    if (slot !== undefined && this.#replies.isOrdered && mayAttempt(client, command, facts)) {
+      if (slots.length > 1) return client.services.data.run(client, command, words, this.#byKey);
+      if (keysOf(command, words)[0] === words[1]) {
+        return this.#attempts.run(client, command, words, slot, this.#request);
+      }
+    }
+    return this.#request(command, words);
+  }
+
+  readonly #byKey: { readonly runOne: RunOne } = {
+    runOne: (command, words, slot, fallback) =>
+      this.#attempts.run(this.#client, command, words, slot, fallback),
+  };
+
+  /** Runs a command as a native request if there is one, and otherwise as a step. */
+  readonly #request = (command: ItemCommand, words: Args): MaybeAsync<Reply> => {
+    const client = this.#client;
+    const facts = this.#facts();
     const { tracker } = client;
     const isWrite = command.writes === true;
     // Only a step reports what client-side caches and keyspace notifications need.
@@ -333,7 +360,7 @@ export class ItemRuns {
       return client.services.data.run(client, command, words);
     }
     return this.#executeNative(command, words, request);
-  }
+  };
 
   #executeNative(command: ItemCommand, words: Args, request: DataRequest): MaybeAsync<Reply> {
     const client = this.#client;

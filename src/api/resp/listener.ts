@@ -20,6 +20,7 @@ import {
   countedByRole,
   type NamespaceStatistics,
 } from "../../service/admin/namespace-statistics.js";
+import type { BatchedCommands } from "../../service/batch/batched-commands.js";
 import type { ClientCache } from "../../service/client-cache.js";
 import type { FastPath } from "../../service/fast-path.js";
 import type { ImportGate } from "../../service/import/import-gate.js";
@@ -30,6 +31,7 @@ import type { AccessGuard } from "../admission/guard.js";
 import type { RateLimiters } from "../admission/rate-limiter.js";
 import { TurnShare } from "../admission/turn-share.js";
 import { allCommands } from "./all-commands.js";
+import { Attempts } from "./batch/attempts.js";
 import { CommandBatch } from "./batch/command-batch.js";
 import { DeferredWrites } from "./batch/deferred-writes.js";
 import { RespFastPath } from "./batch/fast-path.js";
@@ -61,6 +63,7 @@ export type RedisListenerOptions = {
   readonly node: NodeDriver;
   readonly cache: ClientCache;
   readonly plain: FastPath;
+  readonly batched: BatchedCommands;
   readonly invalidations: Pick<InvalidationService, "invalidate" | "subscriptions">;
   readonly keys: Pick<KeyScan, "scan">;
   readonly imports: ImportGate;
@@ -113,6 +116,7 @@ export class RedisListener {
       writer,
       quick: new RespFastPath({ plain, guard, writer }),
       batch: new CommandBatch(plain, writer),
+      attempts: new Attempts(options.batched),
       index: new CommandIndex(allCommands),
       traffic: { bytesIn: 0, bytesOut: 0 },
       share: new TurnShare(),

@@ -91,7 +91,7 @@ export class Waits {
         const turn = { ...this.#turn(), waitMs: left, waitedMs, caller };
         const reply = await new Promise<Reply>((resolve, reject) => {
           giveUp = resolve;
-          Promise.resolve(data.run(client, command, words, turn)).then(resolve, reject);
+          Promise.resolve(data.run(client, command, words, { turn })).then(resolve, reject);
         });
         // What was taken in the same moment belongs to the client all the same.
         if (present.reply !== undefined) return isFound(reply) ? reply : present.reply;

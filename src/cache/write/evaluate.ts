@@ -5,7 +5,7 @@
 import { unreachable } from "../../base/assert.js";
 import type { RequestIdentity } from "../../model/data-request.js";
 import type { Evaluation, EvaluationContext, MutationRequest } from "../../model/shard-store.js";
-import type { StepProgram } from "../../model/step.js";
+import { codedResult, type StepProgram } from "../../model/step.js";
 import { none } from "../eviction/item-access.js";
 import type { ShardState } from "../shard-state.js";
 import { decideBehind } from "./behind.js";
@@ -94,7 +94,9 @@ function answerRetry(
     const text = `request_seq ${identity.requestSeq} of client ${identity.clientId}`;
     return refuse("REQUEST_EXPIRED", `${text} is too old to be deduplicated`);
   }
-  const { outcome, version, insync, result } = earlier.row;
+  const { outcome, version, insync } = earlier.row;
+  const isCoded = kind === "step" && outcome.value > 0;
+  const result = isCoded ? codedResult.encode(outcome.value) : earlier.row.result;
   if (kind === "step" && result === undefined) {
     const text = "command applied; reply too large to replay on retry";
     return refuse("INDETERMINATE", text);

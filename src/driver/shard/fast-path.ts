@@ -34,6 +34,8 @@ export type ShardFastPathParts = {
   readonly appended: (records: readonly DataRecord[], now: Instant) => void;
 };
 
+export type BatchChange = "set" | "touch" | "delete";
+
 export class ShardFastPath {
   /** The epoch at which it was found to serve; 0 = it has to be judged anew. */
   #epoch = 0;
@@ -120,14 +122,20 @@ export class ShardFastPath {
   /**
    * Logs the only change of an atomic operation, whose expiry is already decided. False = it needs
    * a step, and nothing has changed.
+   * @param kind undefined = there is no change, but the item's client may retry
    */
-  commit(kind: "set" | "touch", item: PlainItem, expiresAt: ShardTime, now: Instant): boolean {
+  commit(
+    kind: BatchChange | undefined,
+    item: PlainItem,
+    expiresAt: ShardTime,
+    now: Instant,
+  ): boolean {
     const { store, replica } = this;
     const { longSteps, links, driver } = this.#parts;
     if (longSteps.isRunningOn(store) || links.sendsWrites(item.namespace)) return false;
     // They must be served before the next command runs.
     if (this.mayBeAwaited && driver.hasBlockedClients) return false;
-    if (kind === "touch") return this.#touch(item, expiresAt, now);
+    if (kind !== "set") return this.#logOther(kind, item, expiresAt, now);
     item.time = replica.shardTime(now);
     item.stamp = replica.last();
     const evictions = store.decidePlain(item);
@@ -137,12 +145,24 @@ export class ShardFastPath {
     return true;
   }
 
-  #touch(item: PlainItem, expiresAt: ShardTime, now: Instant): boolean {
+  #logOther(
+    kind: "touch" | "delete" | undefined,
+    item: PlainItem,
+    expiresAt: ShardTime,
+    now: Instant,
+  ): boolean {
     const { store } = this;
-    const { namespace, key } = item;
-    if (store.configOf(namespace)?.config.writeConcern === "insync" || store.hasDirty())
-      return false;
-    const record: DataRecord = { kind: "touch", namespace, key, expiresAt, dedupe: undefined };
+    const { namespace, key, dedupe } = item;
+    const config = store.configOf(namespace)?.config;
+    if (config === undefined || config.writeConcern === "insync" || store.hasDirty()) return false;
+    let record: DataRecord | undefined;
+    if (kind === "touch") record = { kind, namespace, key, expiresAt, dedupe };
+    else if (kind === undefined) record = dedupe && { kind: "outcome", dedupe, insync: false };
+    else if (dedupe === undefined && !this.#parts.demands.obstacle(config.minInSync, true)) {
+      record = { kind, namespace, key };
+    }
+    if (record === undefined) return false;
+    item.expiresAt = expiresAt;
     item.sequence = this.#parts.append([record], now);
     if (this.#sampler.isNext()) this.uses.plain(item, "write", 0);
     return true;

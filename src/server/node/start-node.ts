@@ -14,6 +14,7 @@ import { HttpServer } from "../../api/http/server.js";
 import { ItemInspector } from "../../api/resp/item-inspector.js";
 import { RedisListener, type RedisListenerOptions } from "../../api/resp/listener.js";
 import { Latencies } from "../../base/latencies.js";
+import { Random } from "../../base/random.js";
 import { after } from "../../base/time.js";
 import { createCacheEngine } from "../../cache/cache-engine.js";
 import type { ArenaOptions } from "../../cache/memory/arena.js";
@@ -38,6 +39,7 @@ import { Reload } from "../../platform/reload.js";
 import { systemClock } from "../../platform/system-clock.js";
 import { timedLogStore } from "../../platform/timed-log-store.js";
 import { defaultRaftConfig, timingForLease } from "../../raft/config.js";
+import { createBatchProgram } from "../../redis/batch-program.js";
 import type { CacheService } from "../../service/cache-service.js";
 import type { LinkProgress } from "../../service/link/link-progress.js";
 import { createNodeServices, type NodeServices } from "../../service/node-services.js";
@@ -138,7 +140,8 @@ async function compose(
   const steps = new StepEngine(config.memoryBytes);
   const options = nodeOptions(config, opened, { ports, steps }, onFatal);
   const node = new NodeDriver({ ...options, process });
-  const serviceOptions = { pid: ownPid, splitAbove: config.splitAbove };
+  const batchProgram = createBatchProgram(systemClock, new Random(options.seed + 1));
+  const serviceOptions = { pid: ownPid, batchProgram, splitAbove: config.splitAbove };
   const services = createNodeServices<messages.v1.OriginWorker>(node, serviceOptions);
   const { shards: cache, origins, backend, meter, data } = services;
   const guard = guardOf(tls, node, { logger, metrics });
@@ -305,7 +308,7 @@ function httpServer(
 
 function redisListener(
   config: NodeConfig,
-  { data, slots, backend, cacheFor, fastPathFor }: NodeServices<messages.v1.OriginWorker>,
+  { batched, data, slots, backend, cacheFor, fastPathFor }: NodeServices<messages.v1.OriginWorker>,
   {
     tls,
     ...parts
@@ -319,6 +322,7 @@ function redisListener(
     slots,
     cache: cacheFor("redis"),
     plain: fastPathFor("redis"),
+    batched,
     statistics: backend.statistics,
     admin: backend.admin,
     secured: tls && ((hear) => tls.doors.secured(hear)),

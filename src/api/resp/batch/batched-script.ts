@@ -10,7 +10,7 @@ import { headOf } from "../../../redis/lua/shebang.js";
 import type { Args } from "../../../redis/types/args.js";
 import type { Items } from "../../../redis/types/items.js";
 import { isError, type Reply } from "../../../resp/reply.js";
-import { decline } from "../../../service/batch-view.js";
+import { decline } from "../../../service/batch/batch-view.js";
 import type { Client } from "../client.js";
 import { scriptCallOf } from "../commands/scripting.js";
 

@@ -12,7 +12,7 @@ import { Items } from "../../../redis/types/items.js";
 import { isError, queued } from "../../../resp/reply.js";
 import type { ReplyWriter } from "../../../resp/reply-writer.js";
 import type { RequestParser } from "../../../resp/request-parser.js";
-import { BatchView } from "../../../service/batch-view.js";
+import { BatchView } from "../../../service/batch/batch-view.js";
 import type { FastPath, FastPathRoute } from "../../../service/fast-path.js";
 import type { RateLimiter } from "../../admission/rate-limiter.js";
 import { type Client, isClientCommand } from "../client.js";

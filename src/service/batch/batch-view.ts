@@ -2,20 +2,23 @@
 // may change one plain item. Anything else throws before it has had an effect, and the caller
 // repeats the operation as a step. Hot path: bench:mix.
 
-import { copyBytes } from "../base/byte-pool.js";
-import { viewOf } from "../base/byte-ranges.js";
-import { bytesEqual, emptyBytes } from "../base/bytes.js";
-import { checkTtl } from "../cache/write/request-check.js";
-import { expiresAt } from "../cache/write/ttl.js";
-import type { ShardFastPath } from "../driver/shard/fast-path.js";
-import { CacheError } from "../model/cache-error.js";
-import type { TtlChoice } from "../model/data-request.js";
-import type { Sequence, ShardTime } from "../model/ids.js";
-import type { StepItem, StepItems, StepPages, StepWrite } from "../model/step.js";
-import type { FastPath, FastPathRoute } from "./fast-path.js";
+import { copyBytes } from "../../base/byte-pool.js";
+import { viewOf } from "../../base/byte-ranges.js";
+import { bytesEqual, emptyBytes, utf8 } from "../../base/bytes.js";
+import { checkTtl } from "../../cache/write/request-check.js";
+import { expiresAt } from "../../cache/write/ttl.js";
+import type { BatchChange, ShardFastPath } from "../../driver/shard/fast-path.js";
+import { CacheError } from "../../model/cache-error.js";
+import type { RequestIdentity, TtlChoice } from "../../model/data-request.js";
+import type { Sequence, ShardTime } from "../../model/ids.js";
+import { limits } from "../../model/limits.js";
+import { noClient } from "../../model/plain-item.js";
+import type { StepItem, StepItems, StepPages, StepWrite } from "../../model/step.js";
+import type { FastPath, FastPathRoute } from "../fast-path.js";
 
 const keyBytesMax = 512;
 const valueBytesMax = 16 * 1024;
+const clientAt = keyBytesMax + valueBytesMax;
 /** Shared, since capturing a stack trace costs more than the step. */
 const needsStep = new CacheError("UNIMPLEMENTED", "the operation cannot run in a batch");
 
@@ -38,10 +41,11 @@ export class BatchView implements StepItems, StepItem {
   version = 0 as Sequence;
   /** The primary of the current key. */
   shard!: ShardFastPath;
-  change: "set" | "touch" | undefined = undefined;
+  change: BatchChange | undefined = undefined;
   readonly #batch: FastPath;
-  /** The key, followed by the new value. */
-  readonly #scratch = new Uint8Array(keyBytesMax + valueBytesMax);
+  /** The key, followed by the new value. The ID of the last client is at the end. */
+  readonly #scratch = new Uint8Array(clientAt + 3 * limits.clientIdMax);
+  #client = noClient;
   readonly #scratchView = viewOf(this.#scratch);
   #route!: FastPathRoute;
   #scope: KeyScope = "key";
@@ -67,15 +71,35 @@ export class BatchView implements StepItems, StepItem {
     return this.#select(key);
   }
 
-  /** Logs the change, if any, which invalidates the values that were read. False = declined. */
-  commit(): boolean {
-    if (this.change === undefined) return true;
+  /**
+   * Logs the change, if any, which invalidates the values that were read. False = declined.
+   * @param replyCode what a retry with this identity is answered
+   */
+  commit(identity?: RequestIdentity, replyCode = 0): boolean {
+    if (this.change === undefined && identity === undefined) return true;
     const { item, now } = this.#batch;
+    item.clientId = noClient;
+    item.replyCode = replyCode;
+    if (identity !== undefined) this.#identify(identity);
     const isSet = this.change === "set";
     item.valueAt = item.keyEnd;
     item.valueEnd = item.keyEnd + (isSet ? this.value.length : 0);
     if (isSet) copyBytes(this.#scratch, item.valueAt, this.value);
     return this.shard.commit(this.change, item, this.#expiry, now);
+  }
+
+  #identify({ clientId, requestSeq, ackedUpTo }: RequestIdentity): void {
+    const { item } = this.#batch;
+    if (clientId !== this.#client) {
+      const bytes = utf8(clientId);
+      this.#client = clientId;
+      this.#scratch.set(bytes, clientAt);
+      item.clientAt = clientAt;
+      item.clientEnd = clientAt + bytes.length;
+    }
+    item.clientId = clientId;
+    item.requestSeq = requestSeq;
+    item.ackedUpTo = ackedUpTo;
   }
 
   /** Removes the operation's lookups from the hit ratio. */
@@ -112,6 +136,8 @@ export class BatchView implements StepItems, StepItem {
 
   set(key: Uint8Array, value: Uint8Array, { ttl, tags }: StepWrite): void {
     if (this.#isRead || tags.length > 0 || value.length > valueBytesMax) decline();
+    // The record must show that the key was invalidated.
+    if (this.change === "delete") decline();
     if (key !== this.key) this.#use(key);
     if (ttl !== "keep") this.#expireIn(ttl);
     else if (this.get(key) === undefined) this.#expireIn("default");
@@ -129,6 +155,14 @@ export class BatchView implements StepItems, StepItem {
     return true;
   }
 
+  delete(key: Uint8Array): boolean {
+    if (this.#isRead || !this.shard.replica.acksAtOnce()) decline();
+    const existed = this.get(key) !== undefined;
+    this.#exists = false;
+    this.change = "delete";
+    return existed;
+  }
+
   get bytes(): number {
     return decline();
   }
@@ -137,7 +171,6 @@ export class BatchView implements StepItems, StepItem {
     return decline();
   }
 
-  readonly delete = decline;
   readonly newPages = decline;
   readonly wait = decline;
   readonly keys = decline;

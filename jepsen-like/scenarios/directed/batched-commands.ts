@@ -1,0 +1,87 @@
+// Scenarios for Redis commands that a node forwards in a batch (PROTOCOL §16).
+
+import { utf8 } from "../../../src/base/bytes.js";
+import type { RequestIdentity } from "../../../src/model/data-request.js";
+import { slotOf } from "../../../src/model/slot.js";
+import { repliesText } from "../../world/sim/redis-requests.js";
+import type { SimNode } from "../../world/sim/sim-node.js";
+import type { Directed } from "./directed.js";
+import { call, castOf, settle } from "./parts.js";
+import type { Stage } from "./stage.js";
+import { pairIn, step } from "./steps.js";
+
+/** Batches decline writes that must wait for replicas. */
+const namespace = "loose";
+
+/** Runs a command as a step. */
+function run(stage: Stage, node: SimNode, command: string, identity?: RequestIdentity): string {
+  const request = { ...step(command), namespace, writeConcern: undefined, identity };
+  const executed = call(stage, node, request);
+  if (executed.kind !== "reply") return executed.kind;
+  return executed.reply.kind === "step" ? repliesText(executed.reply.result) : "";
+}
+
+/** Forwards a write that gets no response, and returns the identity for its retry. */
+function forwardInVain(stage: Stage, node: SimNode, command: string): RequestIdentity | undefined {
+  const { process, services } = stage.running(node);
+  const words = command.split(" ").map((word) => utf8(word));
+  const outcomes: (RequestIdentity | undefined)[] = [];
+  const unexpected = (): void => stage.assume(false, `${command} gets no response`);
+  const attempt = {
+    ...({ namespace, version: 2, kind: "step", words, isRead: false, isCounted: true } as const),
+    slot: slotOf(words[1] ?? utf8("")),
+    answered: unexpected,
+    failed: unexpected,
+    declined: () => outcomes.push(undefined),
+    unknown: (identity: RequestIdentity) => outcomes.push(identity),
+  };
+  process.run("client", () => {
+    stage.assume(services.batched.start(attempt, true), `${command} is forwarded`);
+  });
+  stage.until(`the end of ${command}`, () => outcomes.length > 0);
+  return outcomes[0];
+}
+
+const unanswered: Directed = {
+  name: "batched-command-unanswered",
+  rule: "§16 a batched write without a response takes effect once, also across a failover",
+  script(stage) {
+    const { shard, primary } = castOf(stage);
+    const [key] = pairIn(stage, shard);
+    const [proxy = primary] = stage.others(primary);
+    settle(stage);
+    stage.drop({ from: primary, to: proxy, kind: "answer" });
+    const commands = [`PEXPIRE ${key} 90000`, `DECRBY ${key} 7`, `PEXPIRE ${key} 90000 NX`];
+    const identities = commands.map((command) => forwardInVain(stage, proxy, command));
+    const applied = run(stage, primary, `GET ${key}`);
+    stage.assume(applied === "-7", "the batches have run");
+    stage.kill(primary);
+    const others = stage.others(primary);
+    stage.eventually("a failover", () => others.some((node) => stage.serves(node, shard)));
+    const replies = commands.map((command, at) => run(stage, proxy, command, identities[at]));
+    const seen = `${replies.join(" ")}, ${run(stage, proxy, `GET ${key}`)}`;
+    stage.demand(seen === "0 -7 1, -7", "I16", `the retries and a read gave ${seen}`);
+  },
+};
+
+const late: Directed = {
+  name: "batched-command-late",
+  rule: "§16 a batched write that arrives after its retry has no effect",
+  script(stage) {
+    const { shard, primary } = castOf(stage);
+    const [key] = pairIn(stage, shard);
+    const [proxy = primary] = stage.others(primary);
+    settle(stage);
+    run(stage, primary, `SET ${key} 1`);
+    const held = stage.hold({ from: proxy, to: primary, kind: "call" });
+    const command = `PEXPIRE ${key} 90000`;
+    run(stage, primary, command, forwardInVain(stage, proxy, command));
+    run(stage, primary, `PERSIST ${key}`);
+    held.release();
+    stage.runFor(200);
+    const ttl = run(stage, primary, `PTTL ${key}`);
+    stage.demand(ttl === "-1", "I16", `a late batch has set the TTL to ${ttl}`);
+  },
+};
+
+export const batchedCommandScenarios: readonly Directed[] = [unanswered, late];

@@ -1,0 +1,22 @@
+// Represents the usual replies of writes as numbers, which fit into the outcome of any record.
+
+import { ok, type Reply } from "./reply.js";
+
+const [okCode, nullCode, zeroCode] = [1, 2, 3];
+const integerMax = 2 ** 50;
+
+/** A positive number; undefined = the reply has none. */
+export function codeOfReply(reply: Reply): number | undefined {
+  if (reply === ok) return okCode;
+  if (reply === null) return nullCode;
+  if (typeof reply !== "number" && typeof reply !== "bigint") return undefined;
+  const integer = Number(reply);
+  if (!Number.isInteger(integer) || Math.abs(integer) > integerMax) return undefined;
+  return zeroCode + (integer < 0 ? -2 * integer - 1 : 2 * integer);
+}
+
+export function replyOfCode(code: number): Reply {
+  if (code < zeroCode) return code === okCode ? ok : null;
+  const folded = code - zeroCode;
+  return folded % 2 === 0 ? folded / 2 : -(folded + 1) / 2;
+}
