@@ -46,7 +46,7 @@ export function viewOf({ items }: ShardState, page: Handle): Uint8Array {
 }
 
 /** Memory for edited pages. Allocating a buffer for each costs more than the rest of a command. */
-const pageBuffers = new ArrayBuffer(256 * 1024);
+const pageBuffers = new ArrayBuffer(1024 * 1024);
 let pageBuffersUsed = 0;
 
 /** Invalidates all page buffers. Call it before a step is evaluated or applied. */

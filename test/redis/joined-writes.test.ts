@@ -61,6 +61,29 @@ describe("pipelined writes to one slot", () => {
     expect(await pipelined(redis, linesFor("joined"))).toEqual(single);
   });
 
+  it("are shared between connections, each of which gets its own replies in order", async () => {
+    const { node: driver } = node.running;
+    const logged = () => driver.state.shards.reduce((sum, { id }) => sum + driver.lastOf(id), 0);
+    vi.spyOn(TurnShare.prototype, "isSpent", "get").mockReturnValue(false);
+    const clients = Array.from({ length: 16 }, (_, at) => node.client({ db: at < 12 ? 0 : 1 }));
+    // Only hashes in pages are written by steps.
+    const padding = Array.from({ length: 1200 }, (_, at) => `padding-${at}`);
+    for (const client of clients) await client.hset("shared", ...padding);
+    const before = logged();
+    for (let round = 1; round <= 20; round++) {
+      const isMixed = round % 10 === 0;
+      const runs = clients.map(async (client, at) => {
+        const lines: Line[] = [["HINCRBY", "shared", at, at]];
+        if (isMixed && at === 3) lines.unshift(["SETBIT", "{shared}bits", 2 ** 31, 1]);
+        if (isMixed && at % 4 === 1) lines.push(["HGET", "shared", at]);
+        return (await pipelined(client, lines)).at(-1);
+      });
+      expect(await Promise.all(runs)).toEqual(clients.map((_, at) => `${round * at}`));
+    }
+    expect(logged() - before).toBeLessThan(16 * 15);
+    expect(await redis.hmget("shared", "11", "12")).toEqual(["220", null]);
+  });
+
   it("serve a blocked client before the next command", async () => {
     const popped = node.client().blpop("{jobs}ready", 0);
     await eventually(async () => expect(await redis.info("clients")).toMatch("blocked_clients:1"));

@@ -19,7 +19,6 @@ import type { AccessGuard, Caller } from "../admission/guard.js";
 import type { RateLimiter, RateLimiters } from "../admission/rate-limiter.js";
 import type { TurnShare } from "../admission/turn-share.js";
 import { failureReply, notSignedIn, rateLimitError, refusalOf } from "./admission.js";
-import type { Attempts } from "./batch/attempts.js";
 import type { CommandBatch } from "./batch/command-batch.js";
 import type { RespFastPath } from "./batch/fast-path.js";
 import {
@@ -35,7 +34,7 @@ import type { ClientMemory, Holder } from "./client-memory.js";
 import { isVisible } from "./client-visibility.js";
 import { type Call, callName } from "./command-stats.js";
 import { errorOf } from "./data.js";
-import { ItemRuns } from "./item-runs.js";
+import { ItemRuns, type RunParts } from "./item-runs.js";
 import type { Viewer } from "./peers.js";
 import { denialOf, readsAnyDatabase } from "./permissions.js";
 import { type Followed, nothingFollowed } from "./push/pubsub.js";
@@ -58,10 +57,9 @@ export type ConnectionOptions = {
 };
 
 /** The parts that all clients of a node share. */
-export type SharedParts = {
+export type SharedParts = RunParts & {
   readonly quick: RespFastPath;
   readonly batch: CommandBatch;
-  readonly attempts: Attempts;
   readonly guard: AccessGuard;
   readonly bounds: RateLimiters;
   readonly index: CommandIndex<Command>;
@@ -287,6 +285,7 @@ export class Connection implements Client, Holder {
   closed(): void {
     this.#isEnding = true;
     this.#hasEnded = true;
+    this.#runs?.beginGathered();
     this.waits.end("silence");
     this.#due.clear();
     this.#late.length = 0;
@@ -342,7 +341,7 @@ export class Connection implements Client, Holder {
       this.#answer(errorReply(`ERR Protocol error: ${error.message}`));
       this.#isEnding = true;
     }
-    this.#runs?.beginGathered();
+    this.#runs?.beginRemote();
     if (this.#isStopped) this.#parser.own();
     else this.#parser.rest();
     if (this.#hasSentAll) this.#endIfDone();
@@ -546,7 +545,7 @@ export class Connection implements Client, Holder {
 
   /** Runs a command on items. False = earlier requests of its slots have to end first. */
   #run(command: ItemCommand, words: Args): boolean {
-    this.#runs ??= new ItemRuns(this, this.#options.attempts, {
+    this.#runs ??= new ItemRuns(this, this.#options, {
       isOrdered: this.#isOrdered,
       logger: this.#options.logger,
       open: () => this.#open(),

@@ -10,17 +10,16 @@ import type { Args } from "../../redis/types/args.js";
 import type { Reply } from "../../resp/reply.js";
 import { failureReply } from "./admission.js";
 import { type Attempts, mayAttempt } from "./batch/attempts.js";
+import type { JoinedStep, JoinedWrites, Member } from "./batch/joined-writes.js";
 import { BusySlots } from "./busy-slots.js";
 import type { Client, Command } from "./client.js";
-import { commandsOf, type RunOne, type StepAnswer } from "./data.js";
+import type { RunOne, StepAnswer } from "./data.js";
 import { andThen, type MaybeAsync } from "./maybe-async.js";
 import type { Facts } from "./namespace-facts.js";
 import { plainReply, plainRequest } from "./plain.js";
 import { knowsOwnChanges } from "./push/tracking.js";
 import type { Due } from "./replies-due.js";
 import {
-  joinedBytesMax,
-  joinedMax,
   mayJoin,
   type Pipelined,
   type PipelineHost,
@@ -55,19 +54,24 @@ export type Replies = {
   readonly hasMore: () => boolean;
 };
 
+/** What the connections of a node share. */
+export type RunParts = { readonly attempts: Attempts; readonly joins: JoinedWrites };
+
+/** A longer command gains little from sharing a step with other clients, and would delay them. */
+const sharedWordsMax = 32;
+
 /** Commands that change the database or the protocol, which a request of several turns reads. */
 const switches = new Set(["select", "hello", "reset"]);
 
 export class ItemRuns {
   readonly #client: Client;
-  readonly #attempts: Attempts;
+  readonly #parts: RunParts;
   readonly #replies: Replies;
   readonly #busy = new BusySlots();
   /** Commands for other nodes that begin when reading pauses, so that they can travel together. */
   #gathered: Map<Slot, Pipelined[]> | undefined;
-  /** Consecutive writes to one local slot that become one step, and their bytes. */
-  #joined: Pipelined[] | undefined;
-  #joinedBytes = 0;
+  /** Consecutive writes to one local slot that become one step. */
+  #joined: Member | undefined;
   /** The slot of the last command, and how many commands before it had the same one. */
   #lastSlot: Slot | undefined;
   #repeats = 0;
@@ -76,8 +80,8 @@ export class ItemRuns {
   /** Pipelines that wait until the client has taken replies. */
   readonly #paused: { readonly due: Due; readonly begin: () => void }[] = [];
 
-  constructor(client: Client, attempts: Attempts, replies: Replies) {
-    this.#attempts = attempts;
+  constructor(client: Client, parts: RunParts, replies: Replies) {
+    this.#parts = parts;
     this.#client = client;
     this.#replies = replies;
   }
@@ -101,14 +105,14 @@ export class ItemRuns {
     const slot = onlySlot(slots);
     this.#repeats = slot === this.#lastSlot ? this.#repeats + 1 : 0;
     this.#lastSlot = slot;
-    const joins = slot !== undefined && this.#repeats > 1 && this.#mayJoin(command, slot, facts);
-    if (!joins) this.#beginJoined();
+    const joins = slot !== undefined && this.#mayJoin(command, words, slot, facts);
+    if (!joins || this.#joined?.slot !== slot) this.#beginJoined();
     const far = joins || slot === undefined ? undefined : this.#slotToGather(slot, facts);
     if (far === undefined && this.#isGathered(slots)) this.beginGathered();
     if (this.#replies.isOrdered && this.#busy.holdsUpAny(slots, command.writes === true)) {
       return false;
     }
-    if (joins) this.#join({ command, words, slots, due: this.#replies.open() });
+    if (joins) this.#join(slot, { command, words, slots, due: this.#replies.open() });
     else if (far === undefined) this.#start(command, words, slots);
     else this.#gather(far, command, words, slots);
     return true;
@@ -124,55 +128,43 @@ export class ItemRuns {
     return false;
   }
 
-  #mayJoin(command: ItemCommand, slot: Slot, facts: Facts): boolean {
+  #mayJoin(command: ItemCommand, words: Args, slot: Slot, facts: Facts): boolean {
+    const client = this.#client;
     if (!mayJoin(command, facts) || !this.#replies.isOrdered) return false;
-    if (this.#client.tracker !== undefined || this.#client.isImporter) return false;
-    if (this.#joined !== undefined) return true;
-    const { direct, primaryOf } = this.#client.services.data.options;
-    if (!this.#replies.hasMore() || !direct.leads(slot)) return false;
-    // They must be served between two commands.
-    return primaryOf(slot)?.hasBlockedClients === false;
+    if (client.tracker !== undefined || client.isImporter) return false;
+    if (this.#joined?.slot === slot) return true;
+    const isShared = words.length <= sharedWordsMax && this.#parts.joins.isContended(slot, client);
+    if (!isShared && !(this.#repeats > 1 && this.#replies.hasMore())) return false;
+    const { direct, primaryOf } = client.services.data.options;
+    // Blocked clients must be served between two commands.
+    return direct.leads(slot) && primaryOf(slot)?.hasBlockedClients === false;
   }
 
-  #join(one: Pipelined): void {
-    this.#joined ??= [];
-    this.#joinedBytes += one.due.bytes;
-    if (this.#joined.push(one) === joinedMax || this.#joinedBytes > joinedBytesMax) {
-      this.#beginJoined();
-    }
+  #join(slot: Slot, one: Pipelined): void {
+    this.#joined ??= { client: this.#client, slot, commands: [], started: this.#joinStarted };
+    this.#parts.joins.add(this.#joined, one);
   }
 
-  /** Most of a small write's cost is that of its step and record, which these commands share. */
   #beginJoined(): void {
-    const all = this.#joined;
-    const first = all?.[0];
-    const slot = first?.slots[0];
-    if (all === undefined || first === undefined || slot === undefined) return;
+    if (this.#joined !== undefined) this.#parts.joins.startWith(this.#joined);
+  }
+
+  readonly #joinStarted = ({ slot, commands }: Member, step: JoinedStep): void => {
     this.#joined = undefined;
-    this.#joinedBytes = 0;
-    const { data } = this.#client.services;
     const finish = (answer: StepAnswer): void => {
-      if ("kind" in answer && refusalsOfOne.has(answer.code)) this.#beginPipeline(slot, all);
+      if ("kind" in answer && refusalsOfOne.has(answer.code)) this.#beginPipeline(slot, commands);
       else {
-        all.forEach(({ due }, at) => {
-          this.#replies.complete(due, "kind" in answer ? answer : (answer.replies[at] ?? null));
-        });
+        let at = step.from;
+        for (const { due } of commands) {
+          this.#replies.complete(due, "kind" in answer ? answer : (answer.replies[at++] ?? null));
+        }
       }
     };
-    const key = keysOf(first.command, first.words)[0] ?? emptyBytes;
-    const how = { work: commandsOf(all.map(({ words }) => words)), isRead: false };
-    const before = data.options.writesInWait();
-    let answer: MaybeAsync<StepAnswer>;
-    try {
-      answer = data.step(this.#client, key, how);
-    } catch (error) {
-      this.#abandon(error);
-      return;
-    }
+    const { answer } = step;
     if (!(answer instanceof Promise)) finish(answer);
-    else if (this.#isApplied(first.slots, before)) answer.then(finish).catch(this.#abandon);
+    else if (step.isApplied) answer.then(finish).catch(this.#abandon);
     else this.#hold(slot, answer.then(finish));
-  }
+  };
 
   #gather(far: Slot, command: ItemCommand, words: Args, slots: readonly Slot[]): void {
     this.#gathered ??= new Map();
@@ -193,9 +185,14 @@ export class ItemRuns {
     return client.tracker !== undefined || client.isImporter ? undefined : slot;
   }
 
-  /** Call it when reading pauses, and before any other kind of command. */
+  /** Call it before any other kind of command. */
   beginGathered(): void {
     this.#beginJoined();
+    this.beginRemote();
+  }
+
+  /** Call it when reading pauses. Local writes wait for those of other connections. */
+  beginRemote(): void {
     const gathered = this.#gathered;
     if (gathered === undefined) return;
     this.#gathered = undefined;
@@ -335,7 +332,7 @@ export class ItemRuns {
     if (slot !== undefined && this.#replies.isOrdered && mayAttempt(client, command, facts)) {
       if (slots.length > 1) return client.services.data.run(client, command, words, this.#byKey);
       if (keysOf(command, words)[0] === words[1]) {
-        return this.#attempts.run(client, command, words, slot, this.#request);
+        return this.#parts.attempts.run(client, command, words, slot, this.#request);
       }
     }
     return this.#request(command, words);
@@ -343,7 +340,7 @@ export class ItemRuns {
 
   readonly #byKey: { readonly runOne: RunOne } = {
     runOne: (command, words, slot, fallback) =>
-      this.#attempts.run(this.#client, command, words, slot, fallback),
+      this.#parts.attempts.run(this.#client, command, words, slot, fallback),
   };
 
   /** Runs a command as a native request if there is one, and otherwise as a step. */

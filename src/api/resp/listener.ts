@@ -35,6 +35,7 @@ import { Attempts } from "./batch/attempts.js";
 import { CommandBatch } from "./batch/command-batch.js";
 import { DeferredWrites } from "./batch/deferred-writes.js";
 import { RespFastPath } from "./batch/fast-path.js";
+import { JoinedWrites } from "./batch/joined-writes.js";
 import type { Client, Services } from "./client.js";
 import { ClientMemory } from "./client-memory.js";
 import { isVisible } from "./client-visibility.js";
@@ -117,6 +118,7 @@ export class RedisListener {
       quick: new RespFastPath({ plain, guard, writer }),
       batch: new CommandBatch(plain, writer),
       attempts: new Attempts(options.batched),
+      joins: new JoinedWrites(),
       index: new CommandIndex(allCommands),
       traffic: { bytesIn: 0, bytesOut: 0 },
       share: new TurnShare(),

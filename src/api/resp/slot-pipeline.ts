@@ -52,10 +52,6 @@ export const refusalsOfOne: ReadonlySet<ErrorCode | undefined> = new Set([
   "NOT_ENOUGH_REPLICAS",
 ] as const);
 
-/** Commands on a local slot that become one step, and their bytes. */
-export const joinedMax = 64;
-export const joinedBytesMax = 64 * 1024;
-
 const collectionGroups: ReadonlySet<CommandGroup> = new Set([
   "hash",
   "set",

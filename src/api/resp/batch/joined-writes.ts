@@ -1,0 +1,134 @@
+// Group commit for collections: writes to one local slot share a step, whether they come from one
+// pipeline or from several connections in one event loop iteration. Most of a small write's cost is
+// that of its step and record. Hot path: bench:mix.
+
+import { emptyBytes } from "../../../base/bytes.js";
+import type { ReplyFence } from "../../../model/data-request.js";
+import type { Slot } from "../../../model/ids.js";
+import { keysOf } from "../../../redis/commands/command.js";
+import type { Args } from "../../../redis/types/args.js";
+import type { Client } from "../client.js";
+import { commandsOf, type DataClient, type StepAnswer } from "../data.js";
+import type { MaybeAsync } from "../maybe-async.js";
+import type { Pipelined } from "../slot-pipeline.js";
+
+/** The commands of one step, and their bytes. */
+const joinedMax = 64;
+const joinedBytesMax = 64 * 1024;
+/** Slots that are tracked at once. This bounds the work at the end of an iteration. */
+const laneCount = 16;
+
+/** The step of a group, as one of its members sees it. */
+export type JoinedStep = {
+  readonly answer: MaybeAsync<StepAnswer>;
+  /** The position of the member's first reply. */
+  readonly from: number;
+  /** Whether it has taken effect, and waits at most for replicas. */
+  readonly isApplied: boolean;
+};
+
+/** One connection's consecutive commands in a group. */
+export type Member = {
+  readonly client: Client;
+  readonly slot: Slot;
+  readonly commands: Pipelined[];
+  readonly started: (member: Member, step: JoinedStep) => void;
+};
+
+/** The slots with the same remainder, of which one at a time has a group. */
+class Lane {
+  lastSlot = -1;
+  lastClient = 0;
+  members: Member[] = [];
+  count = 0;
+  bytes = 0;
+}
+
+export class JoinedWrites {
+  readonly #lanes = Array.from({ length: laneCount }, () => new Lane());
+  #isScheduled = false;
+
+  /** Notes a write. Returns whether the slot's previous one came from another connection. */
+  isContended(slot: Slot, { id }: Client): boolean {
+    const lane = this.#laneOf(slot);
+    const isContended = lane.lastSlot === slot && lane.lastClient !== id;
+    lane.lastSlot = slot;
+    lane.lastClient = id;
+    return isContended;
+  }
+
+  /** The group starts when it is full, or at the end of the iteration. */
+  add(member: Member, one: Pipelined): void {
+    const lane = this.#laneOf(member.slot);
+    if (member.commands.push(one) === 1) {
+      const [first] = lane.members;
+      if (first !== undefined && !mayShare(first, member)) start(lane);
+      lane.members.push(member);
+    }
+    lane.bytes += one.due.bytes;
+    if (++lane.count === joinedMax || lane.bytes > joinedBytesMax) start(lane);
+    else if (!this.#isScheduled) {
+      this.#isScheduled = true;
+      setImmediate(this.#startAll);
+    }
+  }
+
+  /** Starts the member's group now, since its connection continues with another command. */
+  startWith({ slot }: Member): void {
+    start(this.#laneOf(slot));
+  }
+
+  readonly #startAll = (): void => {
+    this.#isScheduled = false;
+    for (const lane of this.#lanes) if (lane.count > 0) start(lane);
+  };
+
+  #laneOf(slot: Slot): Lane {
+    return this.#lanes[slot % laneCount] as Lane;
+  }
+}
+
+function mayShare(a: Member, { slot, client }: Member): boolean {
+  const { namespace, version } = a.client;
+  return a.slot === slot && namespace === client.namespace && version === client.version;
+}
+
+function start(lane: Lane): void {
+  const { members } = lane;
+  const [first] = members;
+  const command = first?.commands[0];
+  if (first === undefined || command === undefined) return;
+  lane.members = [];
+  lane.count = 0;
+  lane.bytes = 0;
+  const { data } = first.client.services;
+  const { primaryOf, writesInWait } = data.options;
+  const all: Args[] = [];
+  for (const { commands } of members) for (const { words } of commands) all.push(words);
+  const key = keysOf(command.command, command.words)[0] ?? emptyBytes;
+  const before = writesInWait();
+  let answer: MaybeAsync<StepAnswer>;
+  try {
+    answer = data.step(clientOf(first, members), key, { work: commandsOf(all), isRead: false });
+  } catch (error) {
+    answer = Promise.reject(error);
+  }
+  const isApplied = writesInWait() === before && primaryOf(first.slot)?.mayServe() === true;
+  let from = 0;
+  for (const member of members) {
+    member.started(member, { answer, from, isApplied });
+    from += member.commands.length;
+  }
+}
+
+/** Stands for all members, and notes the step's record for WAIT and read-your-writes. */
+function clientOf({ client, slot }: Member, members: readonly Member[]): DataClient {
+  const { namespace, version } = client;
+  const noteFence = (_: string, fence: ReplyFence): void => {
+    for (const member of members) {
+      member.client.past.note(slot, fence.sequence);
+      member.client.written.noteFence(namespace, fence);
+    }
+  };
+  return { namespace, version, kind: "proxy", tracker: undefined, written: { noteFence } };
+}
