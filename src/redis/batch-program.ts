@@ -1,5 +1,5 @@
-// Runs one data command on the view of a batch. It handles only success: a command that fails is
-// repeated as a step, which reports the error. Hot path: bench:mix.
+// Runs one Redis data command on the fast path, which handles only success. A command that fails
+// is repeated as an atomic operation (step), which reports the error. Hot path: bench:mix.
 
 import type { StepItems } from "../model/step.js";
 import { isError, type Reply } from "../resp/reply.js";

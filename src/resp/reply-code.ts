@@ -1,4 +1,5 @@
-// Represents the usual replies of writes as numbers, which fit into the outcome of any record.
+// Encodes the usual replies of Redis writes (OK, null, integers) as one number. A replication
+// record stores that number, so that a retried write gets its original reply.
 
 import { ok, type Reply } from "./reply.js";
 

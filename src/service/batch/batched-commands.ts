@@ -1,6 +1,6 @@
-// Makes the first attempt of a single-key Redis command in a batch: on this node, or on its
-// primary, in one call per peer and turn (PROTOCOL §16). It never waits or retries. The caller
-// repeats a command that is not answered as a step.
+// Makes the first attempt of a single-key Redis command on its primary's fast path. Commands for
+// another node share one call per event loop iteration (PROTOCOL §16). The caller repeats a command
+// that is declined or gets no response as an atomic operation (step).
 //
 // Invariant: a forwarded write has an identity, and its record stores the reply. If the outcome of
 // the attempt is unknown, the step has the same identity, so the write takes effect once.

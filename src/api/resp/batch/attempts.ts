@@ -1,5 +1,5 @@
-// Tries a client's single-key command in a batch on its primary, after the connection has scheduled
-// it, and falls back to the general path. Hot path: bench:mix.
+// Tries a Redis client's single-key command on the fast path of the key's primary, local or remote,
+// and falls back to the general path if it is declined or gets no response. Hot path: bench:mix.
 
 import { emptyBytes } from "../../../base/bytes.js";
 import type { CacheError } from "../../../model/cache-error.js";

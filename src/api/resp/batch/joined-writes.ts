@@ -1,6 +1,6 @@
-// Group commit for collections: writes to one local slot share a step, whether they come from one
-// pipeline or from several connections in one event loop iteration. Most of a small write's cost is
-// that of its step and record. Hot path: bench:mix.
+// Group commit for collections: writes to one local slot share an atomic operation (step) and its
+// replication record, which are most of a small write's cost. They may come from one pipeline, or
+// from several connections in one event loop iteration. Hot path: bench:mix.
 
 import { emptyBytes } from "../../../base/bytes.js";
 import type { ReplyFence } from "../../../model/data-request.js";
