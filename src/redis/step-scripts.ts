@@ -99,7 +99,11 @@ export function runScriptAt(step: ScriptHost, work: ScriptWork, at: number): Rep
   const calls = new ScriptCalls(step, work, at);
   try {
     budget.beginScript();
-    const reply = runScript(work, { budget, call: (one) => calls.call(one) });
+    const reply = runScript(work, {
+      budget,
+      call: (one) => calls.call(one),
+      permits: (one) => calls.permits(one),
+    });
     // It has caught the rejection with redis.pcall, only to return it.
     if (calls.isUnsupported && isError(reply)) throw unsupported(withPrefix(reply.text, "ERR"));
     return reply;
@@ -159,6 +163,17 @@ class ScriptCalls {
     if (borrowed !== undefined) return borrowed.value ?? null;
     if (this.#slot.isPlaced) return this.#unsupported(crossSlot);
     throw new ElsewhereError(foreign);
+  }
+
+  /** Permissions cover whole namespaces, and were checked for EVAL or EVAL_RO. */
+  permits(words: Args): Reply {
+    const command = itemCommand(words[0]);
+    if (command !== undefined) return Number(command.writes !== true || !this.#work.isRead);
+    const name = textOf(words[0] ?? emptyBytes).toLowerCase();
+    if (isListing(name) || isKeyless(name))
+      return Number(!name.endsWith("publish") || !this.#work.isRead);
+    if (this.#step.refusal(name) !== unknownInScript) return 0;
+    return errorReply("ERR Invalid command passed to redis.acl_check_cmd()");
   }
 
   #list(name: "scan" | "keys", words: Args): Reply {

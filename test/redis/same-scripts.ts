@@ -137,6 +137,8 @@ export const sameScripts: Readonly<Record<string, string>> = {
     EVAL "#!lua" 0
     EVAL "a = 10" 0
     EVAL "return redis.sha1hex()" 0
+    EVAL "return {redis.acl_check_cmd('set', 'k', 1), redis.acl_check_cmd('time')}" 0
+    EVAL "return redis.acl_check_cmd('nonesuch')" 0
     EVAL "return redis.error_reply()" 0
     EVAL "return redis.REPL_ALL" 0
     EVAL "redis.set_repl(12345)" 0

@@ -12,7 +12,11 @@ import { stillWorld } from "./step-world.js";
 
 const run = (text: string) => {
   const source = Buffer.from(text);
-  const world = { call: () => null, budget: new ScriptBudget(stillWorld().clock) };
+  const world = {
+    permits: () => 0,
+    call: () => null,
+    budget: new ScriptBudget(stillWorld().clock),
+  };
   return runScript({ source, sha: digestOf(source), keys: [], args: [] }, world);
 };
 
@@ -33,6 +37,16 @@ describe("a script", () => {
       /the script exceeded the (?:time )?limit of .*, and has had no effect/,
     );
     expect(run("return 1")).toBe(1);
+  });
+
+  it.each([
+    [String.raw`return "a\.b\-1\/\x41\z \u{41}"`, "a.b-1/x41z u{41}"],
+    [String.raw`return '\\.\'\"\65\t\\' .. [[\.]] -- "\.`, "\\.'\"A\t\\\\."],
+    [String.raw`return loadstring([[return "\%"]])()`, "%"],
+    ["return '' .. #setmetatable({ 1 }, { __len = function() return 5 end })", "1"],
+    ["return type(os.clock()) .. type(os.execute)", "numbernil"],
+  ])("follows Lua 5.1: %s", (text, expected) => {
+    expect(fromUtf8(run(text) as Uint8Array)).toBe(expected);
   });
 
   it("keeps the variables of closures, whatever reuses their stack slots", () => {
@@ -97,7 +111,11 @@ describe("a script", () => {
     const text = (at: number) => Buffer.from(`return ${at} -- ${"x".repeat(10_000)}`);
     for (let at = 0; at < 300; at++) checkScript(text(at), digestOf(text(at)));
     for (const at of [0, 150, 299]) {
-      const world = { call: () => null, budget: new ScriptBudget(stillWorld().clock) };
+      const world = {
+        permits: () => 0,
+        call: () => null,
+        budget: new ScriptBudget(stillWorld().clock),
+      };
       const script = { source: text(at), sha: digestOf(text(at)), keys: [], args: [] };
       expect(runScript(script, world)).toBe(at);
     }

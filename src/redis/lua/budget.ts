@@ -98,6 +98,11 @@ export class ScriptBudget {
       this.#exceed(`allocated more than ${this.#bytesMax} bytes of strings`);
   }
 
+  /** The CPU time of the script's thread. */
+  cpuSeconds(): number {
+    return this.#clock.cpuMs() / 1000;
+  }
+
   /** Only processor time counts, since others may have the processor. @throws {ScriptLimitError} */
   checkTime(): void {
     const now = this.#clock.now();

@@ -7,6 +7,7 @@ import { pooledCopy } from "../../base/byte-pool.js";
 import { fromUtf8, utf8 } from "../../base/bytes.js";
 import { textOf } from "../types/args.js";
 import type { ScriptBudget } from "./budget.js";
+import { useLua51Dialect } from "./dialect.js";
 import { cutOffFractions, useDoublesOnly } from "./doubles.js";
 import { formatNumber } from "./number-format.js";
 import { type Table, tuneInterpreter } from "./tuning.js";
@@ -123,6 +124,12 @@ export function spendSteps(instructions: number): void {
   budget?.spendInstructions(instructions);
 }
 
+/** Implements `os.clock`. */
+export function pushCpuSeconds(state: LuaState): number {
+  lua.lua_pushnumber(state, budget?.cpuSeconds() ?? 0);
+  return 1;
+}
+
 /** A number as scripts write it: with 14 digits, as by "%.14g" in C. */
 export function numberText(value: number, precision = 14): string {
   const isShort = Number.isInteger(value) && Math.abs(value) < 10 ** precision;
@@ -161,6 +168,7 @@ function load(): { readonly lua: Lua; readonly lauxlib: Auxiliary; readonly lual
   tuneInterpreter(require);
   meterTableLibrary(require);
   cutOffFractions(require);
+  useLua51Dialect(require);
   const tables = require("fengari/src/ltable.js") as Tables;
   const { luaH_setfrom: assign } = tables;
   const { luaG_runerror: raise } = require("fengari/src/ldebug.js") as Errors;

@@ -16,6 +16,7 @@ import {
   limited,
   lua,
   lualib,
+  pushCpuSeconds,
   setSealed,
   spend,
   spendSteps,
@@ -42,12 +43,14 @@ export type Script = {
 export type ScriptWorld = {
   /** Runs a command. Errors are replies; what it throws ends the script and undoes it. */
   readonly call: (words: Args) => Reply;
+  /** Replies 1 if the script may call a command, 0 if not, or with an error. Throws like `call`. */
+  readonly permits: (words: Args) => Reply;
   readonly budget: ScriptBudget;
 };
 
 /** What the library `redis` works on while a script runs. */
-type Run = ScriptMode & Pick<ScriptWorld, "call">;
-const noRun: Run = { version: 2, call: () => null };
+type Run = ScriptMode & Pick<ScriptWorld, "call" | "permits">;
+const noRun: Run = { version: 2, call: () => null, permits: () => 0 };
 let run = noRun;
 
 /** Compiled scripts that are kept, and the bytes of their sources together. */
@@ -150,16 +153,18 @@ export function runScript(script: Script, world: ScriptWorld): Reply {
   const { state } = interpreter;
   let fatal: unknown;
   let hasUnwound = false;
-  const call = (words: Args): Reply => {
-    if (fatal !== undefined) return errorReply("ERR the script failed");
-    try {
-      return world.call(words);
-    } catch (error) {
-      fatal = error;
-      return errorReply("ERR the script failed");
-    }
-  };
-  run = { version: 2, call };
+  const guarded =
+    (serve: Run["call"]) =>
+    (words: Args): Reply => {
+      if (fatal !== undefined) return errorReply("ERR the script failed");
+      try {
+        return serve(words);
+      } catch (error) {
+        fatal = error;
+        return errorReply("ERR the script failed");
+      }
+    };
+  run = { version: 2, call: guarded(world.call), permits: guarded(world.permits) };
   resetJson();
   try {
     interpreter.compile(script);
@@ -194,6 +199,7 @@ const libraries = {
   bit: bitFunctions,
   cjson: jsonFunctions,
   cmsgpack: packFunctions,
+  os: { clock: pushCpuSeconds },
   struct: structFunctions,
 };
 
@@ -245,13 +251,7 @@ const numbers = {
 
 function pushRedis(state: LuaState): void {
   const command = (raises: boolean) => (at: LuaState) => {
-    const words = argumentsOf(at);
-    const reply =
-      words === undefined
-        ? errorReply("ERR Lua redis lib command arguments must be strings or integers")
-        : words.length === 0
-          ? errorReply("ERR Please specify at least one argument for this redis lib call")
-          : run.call(words);
+    const reply = replyOf(at, run.call);
     pushReply(at, reply, run);
     return raises && isError(reply) ? lua.lua_error(at) : 1;
   };
@@ -269,6 +269,7 @@ function pushRedis(state: LuaState): void {
   setFunctions(state, {
     call: command(true),
     pcall: command(false),
+    acl_check_cmd: checkCommand,
     status_reply: tagged("ok"),
     error_reply: tagged("err"),
     log: (at) => {
@@ -304,6 +305,26 @@ function pushRedis(state: LuaState): void {
   }
   lua.lua_pushstring(state, utf8(redisVersion));
   lua.lua_setfield(state, -2, utf8("REDIS_VERSION"));
+}
+
+function checkCommand(state: LuaState): number {
+  const reply = replyOf(state, run.permits);
+  if (isError(reply)) {
+    pushReply(state, reply, run);
+    return lua.lua_error(state);
+  }
+  lua.lua_pushboolean(state, reply === 1);
+  return 1;
+}
+
+/** Passes the arguments of a library call to `serve`, if they form a command. */
+function replyOf(state: LuaState, serve: Run["call"]): Reply {
+  const words = argumentsOf(state);
+  if (words === undefined) {
+    return errorReply("ERR Lua redis lib command arguments must be strings or integers");
+  }
+  if (words.length > 0) return serve(words);
+  return errorReply("ERR Please specify at least one argument for this redis lib call");
 }
 
 /** The arguments of a call; undefined when one is neither text nor a number. */
