@@ -30,6 +30,7 @@ import { type Handle, none } from "./eviction/item-access.js";
 import { neverFresh } from "./expiry/expirations.js";
 import { SoftStamps } from "./expiry/soft-stamps.js";
 import { hashOf } from "./key-hash.js";
+import { commutesWith, deferGroup, mayDefer } from "./large-groups.js";
 import type { LoadLeases } from "./load-leases.js";
 import type { Namespace } from "./namespace.js";
 import type { NewItem } from "./node-memory.js";
@@ -47,6 +48,8 @@ export type ApplyContext = {
 /** Applies a record. On a copy that is still being filled, the affected item may be missing. */
 export function applyRecord(state: ShardState, record: DataRecord, context: ApplyContext): void {
   const { sequence } = context;
+  // ⚑ record-follows-deferred
+  if (state.deferred && !commutesWith(state.deferred, record)) state.deferred.finish();
   switch (record.kind) {
     case "epoch":
     case "flush":
@@ -226,10 +229,16 @@ function applyGroup(state: ShardState, record: GroupRecord, context: ApplyContex
   const sets: NewItem[] = [...written];
   for (const one of changes) if (one.kind === "set") sets.push({ key: one.key, item: one });
   if (sets.length > written.length) state.own(used);
+  const { memory } = state;
+  const hasRoom = record.isOwned === true && memory.hasRoomForAll(sets, sequence);
   // ⚑ group-fits-whole
-  if (!state.memory.keepRoomForAll(sets, sequence)) throw state.memory.groupTooLarge(sets.length);
+  if (!hasRoom && !memory.keepRoomForAll(sets, sequence)) throw memory.groupTooLarge(sets.length);
   // ⚑ step-is-remembered
   if (dedupe !== undefined) state.dedupe.record(dedupe, sequence, insync, result?.slice());
+  if (record.isOwned === true && mayDefer(state, used, record, sets)) {
+    deferGroup(state, used, { record, written, ...context });
+    return;
+  }
   const { asked } = state;
   for (const change of changes) {
     const { kind, key } = change;

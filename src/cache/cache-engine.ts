@@ -94,6 +94,8 @@ export function createCacheEngine(options: CacheEngineOptions = {}): CacheEngine
     },
     past: () => past.all(),
     ...memoryControls(memory, stores),
+    hasDeferred: () => memory.deferred.size > 0,
+    writeDeferred: () => void memory.writeDeferred(),
     tidy() {
       const [oldest] = waiting;
       if (oldest === undefined) return memory.tidy();

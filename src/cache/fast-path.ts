@@ -35,6 +35,7 @@ export function findPlain(state: ShardState, namespace: Namespace, item: PlainIt
   const { index, items } = state;
   const { owner } = namespace;
   namespace.hash(item);
+  state.deferred?.write(item.hash);
   let present = index.seek(item.hash);
   while (present !== none && !items.holds(present, owner, item)) present = index.next();
   return present;

@@ -6,6 +6,7 @@ import type { NamespaceId, Sequence } from "../model/ids.js";
 import { Heat } from "./budget/heat.js";
 import { CommonBudgets } from "./budget/shared-budget.js";
 import { CurveSamplers } from "./curve/curve-samplers.js";
+import type { DeferredWrites } from "./deferred-writes.js";
 import { type Handle, none } from "./eviction/item-access.js";
 import { NodeOrder } from "./eviction/node-order.js";
 import { ReadSamples } from "./eviction/read-samples.js";
@@ -84,6 +85,8 @@ export class NodeMemory {
   readonly budgets = new CommonBudgets();
   readonly heat = new Heat();
   readonly reads = new ReadSamples();
+  /** At most one for each store. */
+  readonly deferred = new Set<DeferredWrites>();
   readonly samplers: CurveSamplers;
   readonly #arena: Arena;
   readonly #arenaBytesMax: number;
@@ -232,6 +235,15 @@ export class NodeMemory {
     return true;
   }
 
+  /** Whether the current reservations suffice, as they do on a primary that has just made them. */
+  hasRoomForAll(items: readonly NewItem[], version: Sequence): boolean {
+    const { layout } = this;
+    function* contents(): Generator<number> {
+      for (const { key, item } of items) yield layout.contentOf(key.length, item, version);
+    }
+    return layout.room.covers(contents());
+  }
+
   /** The error of a copy that cannot follow, since a group of items does not fit. */
   groupTooLarge(items: number): Error {
     return new OutOfMemory(`out of memory: cannot allocate ${items} items for an atomic operation`);
@@ -243,6 +255,14 @@ export class NodeMemory {
     if (item !== none) return item;
     const create = () => this.layout.create(owner, key, fields, version);
     return this.#createLate(create, key.length + fields.value.length);
+  }
+
+  /** Stores a slice of the items of large records. False = there was nothing to do. */
+  writeDeferred(): boolean {
+    if (this.deferred.size === 0) return false;
+    const [oldest] = this.deferred;
+    oldest?.writeSlice();
+    return true;
   }
 
   /** Takes over all items of a dropped store. {@link tidy} frees them later. */
@@ -339,6 +359,9 @@ export class NodeMemory {
 
   /** A large maintenance step; false = nothing to do. */
   #push(): boolean {
+    // A deferred write happens during a lookup, whose caller may hold handles.
+    if (this.layout.room.usesDetached) return false;
+    if (this.writeDeferred()) return true;
     const remains = this.#remains[0];
     if (remains === undefined) return this.#arena.compact(slotsPerPush, this.#moved) > 0;
     this.#freeSome(remains);

@@ -54,9 +54,14 @@ export function reusePageBuffers(): void {
   pageBuffersUsed = 0;
 }
 
+/** Whether the bytes are valid only until {@link reusePageBuffers}. */
+export function isPageBuffer(page: Uint8Array): boolean {
+  return page.buffer === pageBuffers;
+}
+
 /** The same bytes in memory that stays valid. */
 export function lastingPage(page: Uint8Array): Uint8Array {
-  return page.buffer === pageBuffers ? pooledCopy(page) : page;
+  return isPageBuffer(page) ? pooledCopy(page) : page;
 }
 
 /** Memory with any contents, valid until {@link reusePageBuffers}. */

@@ -15,12 +15,13 @@ import { type RemovalCause, walkEnd } from "../model/shard-store.js";
 import { slotOf } from "../model/slot.js";
 import { Suspects } from "./budget/suspects.js";
 import { DedupeTable } from "./dedupe.js";
+import type { DeferredWrites } from "./deferred-writes.js";
 import { DirtyItems } from "./dirty-items.js";
 import { type Handle, none } from "./eviction/item-access.js";
 import { Expirations, neverFresh } from "./expiry/expirations.js";
 import { KeyStamps } from "./expiry/stamps.js";
 import { HashIndex } from "./index/hash-index.js";
-import type { ItemContent } from "./item/item-extras.js";
+import { endOf, type ItemContent } from "./item/item-extras.js";
 import type { ItemLayout } from "./item/item-layout.js";
 import type { CacheLimits, CacheRules } from "./limits.js";
 import { LinkLog } from "./link-log.js";
@@ -109,6 +110,7 @@ export class ShardState {
   sweptTo = Number.POSITIVE_INFINITY;
   /** What is left of the shards that it was merged from. */
   past = new MergedPast();
+  deferred: DeferredWrites | undefined = undefined;
   waitingItems: ItemSupply | undefined = undefined;
   /** After it was split or merged: the shard that one of its items waits for. */
   heirFor: ((item: Handle) => ShardState | undefined) | undefined = undefined;
@@ -193,6 +195,8 @@ export class ShardState {
   /** The item under a key, dead or alive; {@link none} without one. */
   find(namespace: Namespace, key: Uint8Array, hash = hash32(key, namespace.seed)): Handle {
     const { index, items } = this;
+    // ⚑ lookup-stores-deferred
+    this.deferred?.write(hash);
     const owner = isPageKey(key) ? namespace.pageOwner : namespace.owner;
     // Most writes look for the same item twice: when they are decided, and when they are applied.
     const last = items.foundLast(hash);
@@ -529,6 +533,7 @@ export class ShardState {
 
   /** Removes everything. The items' memory is freed gradually. */
   clear(): void {
+    this.deferred?.finish();
     const used = [...this.namespaces.values()];
     for (const { bytes } of used) this.memory.bytes -= bytes;
     const owners = used.flatMap(({ owner, pageOwner }) => [owner, pageOwner]).filter(Boolean);
@@ -553,6 +558,8 @@ export class ShardState {
 
   /** A step of a walk over all items; see {@link HashIndex.range}. */
   range(from: number, out: Handle[], max?: number): number {
+    // ⚑ walk-stores-deferred
+    this.deferred?.finish();
     const end = this.waitingItems?.claimFrom(from) ?? walkEnd;
     const to = this.index.range(from, out, max);
     if (to <= end) return to;
@@ -688,9 +695,4 @@ export class ShardState {
     if (namespace.budget.weight === 0 || !namespace.isVolatile) return;
     for (const account of this.accounts) account.pinned += bytes;
   }
-}
-
-/** When an item with these contents may be removed: expiry and grace; 0 = never. */
-function endOf({ expiresAt, graceMs }: ItemContent): number {
-  return expiresAt === 0 ? 0 : expiresAt + graceMs;
 }

@@ -345,6 +345,7 @@ export class CacheShardStore implements ShardStore {
   }
 
   pick(hashes: readonly number[], maxBytes: number, room?: Uint8Array): PickedItems {
+    this.#state.deferred?.finish();
     return pick(this.#state, hashes, maxBytes, room);
   }
 
@@ -353,6 +354,7 @@ export class CacheShardStore implements ShardStore {
   }
 
   walkAll(from: number, maxBytes: number, room?: Uint8Array, only?: ItemClass): WalkChunk {
+    this.#state.deferred?.finish();
     if (only !== undefined) return walkClass(this.#state, only, { from, maxBytes, room });
     return walkFrom(this.#state, from, maxBytes, undefined, room, true);
   }
@@ -362,6 +364,7 @@ export class CacheShardStore implements ShardStore {
   }
 
   populated(): readonly NamespaceId[] {
+    this.#state.deferred?.finish();
     const used = [...this.#state.namespaces.values()];
     return used.filter(({ items, waiting }) => items > 0 || waiting).map(({ id }) => id);
   }
@@ -375,6 +378,7 @@ export class CacheShardStore implements ShardStore {
   }
 
   countStale(ids: ReadonlySet<NamespaceId>): ReadonlyMap<NamespaceId, number> {
+    this.#state.deferred?.finish();
     return countStale(this.#state, ids);
   }
 
@@ -473,11 +477,13 @@ export class CacheShardStore implements ShardStore {
   }
 
   giveUpAfter(sequence: Sequence): void {
+    this.#state.deferred?.finish();
     this.#state.tags.giveUpAfter(sequence);
     for (const { stamps } of this.#state.namespaces.values()) stamps.checkAnew();
   }
 
   importTables(bytes: Uint8Array): void {
+    this.#state.deferred?.finish();
     this.#state.namespaces.leaveBudgets();
     loadTables(this.#state, bytes);
     this.#state.namespaces.replaced();
@@ -535,6 +541,7 @@ export class CacheShardStore implements ShardStore {
     kept: SlotRange,
     parts: readonly { readonly store: CacheShardStore; readonly slots: SlotRange }[],
   ): WaitingItems {
+    this.#state.deferred?.finish();
     const left = this.#state;
     while (left.waitingItems?.moveSome(Number.POSITIVE_INFINITY) === false);
     left.namespaces.leaveBudgets();
@@ -574,6 +581,7 @@ export class CacheShardStore implements ShardStore {
 
   /** Returns all that it has, and is empty from now on. */
   #giveUpState(): ShardState {
+    this.#state.deferred?.finish();
     const left = this.#state;
     while (left.waitingItems?.moveSome(Number.POSITIVE_INFINITY) === false);
     this.#past.note(this.shard, this.stats());
@@ -590,14 +598,21 @@ export class CacheShardStore implements ShardStore {
   }
 
   digest(now: ShardTime): number {
+    this.#state.deferred?.finish();
     return digestOf(this.#state, now);
   }
 
-  stats(): readonly NamespaceStats[] {
+  get hasDeferred(): boolean {
+    return this.#state.deferred !== undefined;
+  }
+
+  stats(isExact = false): readonly NamespaceStats[] {
+    if (isExact) this.#state.deferred?.finish();
     return this.#state.namespaces.stats();
   }
 
   checkInvariants(): void {
+    this.#state.deferred?.finish();
     checkState(this.#state);
   }
 

@@ -21,6 +21,7 @@ import {
   struct,
   text,
   union,
+  unsent,
   type ValueOf,
   without,
   word,
@@ -179,6 +180,8 @@ const group = struct({
   dedupe: optional(dedupe),
   /** The answer to a repetition; undefined = it is too long to remember. */
   result: optional(sized(bytes, 0, limits.stepResultBytesMax)),
+  /** Its keys and values are not borrowed, so a store may retain them; see `groupSlice`. */
+  isOwned: unsent<boolean>(),
 });
 
 /** An invalidation for linked clusters. Without keys and tags, it covers the whole namespace. */
@@ -374,3 +377,11 @@ const plainFields = { ...rareFields.usual, insync: true, stamp: 0 as Sequence };
 
 /** A record with the sequence that its primary assigned. */
 export type SequencedRecord = { readonly sequence: Sequence; readonly record: DataRecord };
+
+/** How much of an owned group record is processed without yielding: a few milliseconds. */
+export const groupSlice = { items: 1024, bytes: 2 * 1024 * 1024 } as const;
+
+/** The number of items and pages that a group changes. */
+export function changesIn(record: GroupRecord): number {
+  return record.changes.length + (record.kind === "group" ? 0 : record.pages.length);
+}

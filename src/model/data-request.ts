@@ -241,6 +241,8 @@ export const dataRequest = union({
     call: stepPayload,
     /** Replaces the node's program. A primary uses it to read and commit for a long operation. */
     program: unsent<StepProgram>(),
+    /** Whether that program commits a long operation. */
+    isReplay: unsent<boolean>(),
     /** Whether it may only read. Then replicas may answer, as for a `get`. */
     isRead: flag,
     ...asWritten,

@@ -425,7 +425,11 @@ export type ShardStore = {
   /** A hash of live items and tables, equal on equal copies (I21). Takes O(items) time. */
   digest(now: ShardTime): number;
 
-  stats(): readonly NamespaceStats[];
+  /** See {@link CacheEngine.hasDeferred}. A walk would store all of them without yielding. */
+  readonly hasDeferred: boolean;
+
+  /** @param isExact whether deferred items count, which stores them first */
+  stats(isExact?: boolean): readonly NamespaceStats[];
   /**
    * Whether this copy leads the shard. Only the primary counts evictions, expirations and
    * invalidations, for all copies. Every copy counts the reads that it answers. The shards that a
@@ -536,6 +540,10 @@ export type CacheEngine = {
    * dropped ones, and compacts memory. Returns false when there was nothing to do.
    */
   tidy(): boolean;
+  /** Whether items of a large record have yet to be stored. Readers cannot tell. */
+  hasDeferred(): boolean;
+  /** Stores a slice of them. */
+  writeDeferred(): void;
 };
 
 /** `deleted` = by a request that is no step: the program of a step knows better what it did. */

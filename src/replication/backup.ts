@@ -29,7 +29,7 @@ import { IncomingRecord } from "./record-parts.js";
 import { Rewind, type RewindStep } from "./rewind.js";
 import type { ResolvedSettings } from "./settings.js";
 import type { ShardCopy } from "./shard-copy.js";
-import { roomFor } from "./stream-record.js";
+import { retainable, roomFor } from "./stream-record.js";
 
 /**
  * How long a copy that had no room waits before it asks for the data again: at first, and at most,
@@ -265,7 +265,7 @@ export class Backup {
           this.#gap(now);
           return;
         }
-        if (!this.#follow(entry, now)) return;
+        if (!this.#follow(this.#retainable(entry, true), now)) return;
       } else {
         const ours = this.#copy.log.find(entry.sequence);
         if (ours !== undefined) assertSameRecord(ours, entry);
@@ -300,8 +300,14 @@ export class Backup {
     const whole = incoming.whole();
     if (whole === undefined) return;
     this.#incoming = undefined;
-    const rest = { previous, records: [whole], walked: 0, acked: noSequence, time };
+    const records = [this.#retainable(whole, false)];
+    const rest = { previous, records, walked: 0, acked: noSequence, time };
     this.#receiveAppend({ kind: "append", ...head, ...rest }, now);
+  }
+
+  /** Only a complete replica defers the items of a large record. */
+  #retainable(entry: StreamRecord, isBorrowed: boolean): StreamRecord {
+    return this.#copy.complete ? retainable(entry, isBorrowed) : entry;
   }
 
   /** Sends records to another copy of this region, so that they need not cross the ocean again. */

@@ -26,6 +26,7 @@ export class LogMemory {
   /** Oldest first. */
   readonly #freeLarge: DataView[] = [];
   #freeLargeBytes = 0;
+  #prepared: ArrayBuffer | undefined;
 
   /** @param memoryBytes the node's memory for items; default: the largest node's */
   constructor(memoryBytes = Number.POSITIVE_INFINITY) {
@@ -55,10 +56,38 @@ export class LogMemory {
 
   /** At least so many bytes for records, with any contents. */
   piece(bytes: number): DataView {
-    if (bytes > largeBufferBytes) return new DataView(takeLargeBuffer(bytes));
+    if (bytes > largeBufferBytes) return new DataView(this.#largeBuffer(bytes));
     if (bytes > pieceMax) return this.#largePiece(bytes);
     const free = bytes === pieceMax ? this.#free.pop() : undefined;
     return free ?? new DataView(new ArrayBuffer(bytes));
+  }
+
+  /**
+   * Allocates memory for an expected record in slices: the page faults of a new buffer cost several
+   * times as much as filling it. Call {@link unprepare} afterwards.
+   */
+  *prepare(bytes: number): Generator<void> {
+    if (bytes <= 4 * largeBufferBytes) return;
+    const buffer = takeLargeBuffer(bytes);
+    const memory = new Uint8Array(buffer, 0, bytes);
+    for (let at = 0; at < bytes; at += 4 * largeBufferBytes) {
+      yield;
+      memory.fill(0, at, at + 4 * largeBufferBytes);
+    }
+    this.#prepared = buffer;
+  }
+
+  unprepare(): void {
+    this.#prepared = undefined;
+  }
+
+  #largeBuffer(bytes: number): ArrayBuffer {
+    const prepared = this.#prepared;
+    if (prepared === undefined || bytes > prepared.byteLength || 2 * bytes < prepared.byteLength) {
+      return takeLargeBuffer(bytes);
+    }
+    this.#prepared = undefined;
+    return prepared;
   }
 
   /** Takes back a piece that nothing refers to. */

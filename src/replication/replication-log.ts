@@ -113,6 +113,11 @@ function chargeOf(length: number): number {
   return length + entryOverheadBytes;
 }
 
+/** The bytes of a record that the log may keep without copying them. */
+function ownedBytesOf({ record, encoded }: StreamRecord): Uint8Array | undefined {
+  return "isOwned" in record && record.isOwned === true ? encoded : undefined;
+}
+
 /** The read-only part of the log. */
 export type RecordWindow = Pick<ReplicationLog, "at" | "end" | "floor" | "indexAfter">;
 
@@ -345,6 +350,11 @@ export class ReplicationLog {
   /** Writes the record at the end of the last piece; returns its length in bytes. */
   #write(entry: StreamRecord): number {
     const room = roomFor(entry);
+    const owned = room > pieceMax ? ownedBytesOf(entry) : undefined;
+    if (owned !== undefined) {
+      this.#add(new DataView(owned.buffer, owned.byteOffset, room)).isLent = true;
+      return room;
+    }
     const last = this.#used + room <= this.#usable ? this.#lastPiece() : undefined;
     const piece = (last ?? this.#begin(room)).bytes;
     const writer = this.#writer.open(piece, this.#used);
@@ -368,7 +378,10 @@ export class ReplicationLog {
   /** Begins a new piece of memory, of at least `room` bytes. */
   #begin(room: number): Piece {
     const usual = Math.min(pieceMax, this.#held, this.#memory.spareShare / piecesPerShare);
-    const view = this.#memory.piece(Math.max(room, pieceMin, Math.floor(usual)));
+    return this.#add(this.#memory.piece(Math.max(room, pieceMin, Math.floor(usual))));
+  }
+
+  #add(view: DataView): Piece {
     const size = view.byteLength;
     const piece = { view, bytes: bytesIn(view, 0, size), first: this.#end, isLent: false };
     this.#origin = (this.#firstPiece + this.#pieces.length) * pieceMax;

@@ -1,8 +1,8 @@
 // The encoding of a replication record. It is the same on the wire and in every replica's log, so
 // the primary encodes each record once.
 
-import { type Reader, Writer } from "../base/binary.js";
-import type { DataRecord } from "../model/data-record.js";
+import { Reader, Writer } from "../base/binary.js";
+import { changesIn, type DataRecord, groupSlice } from "../model/data-record.js";
 import { decodeDataRecord, encodeDataRecord } from "../model/data-record-codec.js";
 import { shardTime } from "../model/ids.js";
 import { countInvalidItems, withoutInvalidItems } from "../model/invalid-items.js";
@@ -77,4 +77,16 @@ export function decodeStreamRecord(reader: Reader): StreamRecord {
   if (dropped === 0) return { sequence, time, record, encoded: reader.since(start) };
   const entry = { sequence, time, record: withoutInvalidItems(record) };
   return { ...entry, encoded: bytesOfRecord(entry), dropped };
+}
+
+/**
+ * A received record in a form that the store and the log may retain, if it is a large group.
+ * @param isBorrowed whether its bytes are valid only during this call
+ */
+export function retainable(entry: StreamRecord, isBorrowed: boolean): StreamRecord {
+  const { record } = entry;
+  if (record.kind !== "group" && record.kind !== "paged-group") return entry;
+  if (!isBorrowed) return { ...entry, record: { ...record, isOwned: true } };
+  if (record.isOwned === true || changesIn(record) <= groupSlice.items) return entry;
+  return retainable(decodeStreamRecord(new Reader(new Uint8Array(bytesOfRecord(entry)))), false);
 }

@@ -3,6 +3,7 @@
 import type { Executed } from "../driver/shard/shard-call.js";
 import { CacheError, type ErrorCode } from "../model/cache-error.js";
 import { type DataRequest, isRead } from "../model/data-request.js";
+import { replyLostText } from "../model/long-steps/signals.js";
 import type { Shard, ShardMap } from "../model/shard-map.js";
 import type { Clock } from "../ports/clock.js";
 import type { DataNode } from "./data-node.js";
@@ -27,6 +28,8 @@ export function mayRetry(ongoing: RequestContext, error: CacheError, clock: Cloc
     case "SHUTTING_DOWN":
       return ongoing.options.mayForward && ongoing.options.epoch === 0;
     case "INDETERMINATE":
+      // ⚑ lost-reply-is-final
+      if (error.message === replyLostText) return false;
       return ongoing.options.mayForward && isRepeatable(ongoing.request);
     default:
       return false;

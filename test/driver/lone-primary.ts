@@ -101,6 +101,7 @@ export function loneDriver(parts: Partial<ShardDriverOptions>): ShardDriver {
     trims: { left: 2000 },
     roomWaits: new RoomWaits(),
     longSteps: new LongSteps({
+      logMemory: new LogMemory(),
       clock: systemClock,
       timers: nodeTimers,
       stepRunner: {

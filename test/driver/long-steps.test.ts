@@ -8,10 +8,12 @@ import type { StepRequest } from "../../src/model/data-request.js";
 import { IdentitySource } from "../../src/model/identity-source.js";
 import { clientId } from "../../src/model/ids.js";
 import { nodeTimers } from "../../src/platform/node-timers.js";
+import { LogMemory } from "../../src/replication/log-memory.js";
 import { loneDriver } from "./lone-primary.js";
 
 it("rejects only the waiting request whose client has left", () => {
   const longSteps = new LongSteps({
+    logMemory: new LogMemory(),
     clock: { now: () => instant(0) } as never,
     timers: nodeTimers,
     stepRunner: { start: () => expect.unreachable() },

@@ -6,6 +6,7 @@ import { digestOf } from "../../src/api/resp/script-store.js";
 import { utf8 } from "../../src/base/bytes.js";
 import { runDetached } from "../../src/cache/write/detached-view.js";
 import { ReadSet } from "../../src/driver/shard/read-set.js";
+import type { StepRequest } from "../../src/model/data-request.js";
 import { longJob, longOutcome } from "../../src/model/long-steps/messages.js";
 import { defaultNamespaceConfig } from "../../src/model/namespace-config.js";
 import { payloadBytes, type StepProgram } from "../../src/model/step.js";
@@ -42,7 +43,11 @@ function detached(program: StepProgram, onTrip?: () => void): StepProgram {
       return reads.serve(request, items);
     });
     items.discard();
-    return reads.commit(longOutcome.decode(outcome), items);
+    const slices = reads.prepare(longOutcome.decode(outcome));
+    for (;;) {
+      const { done, value } = slices.next();
+      if (done) return reads.commit(value, items);
+    }
   };
 }
 
@@ -65,6 +70,9 @@ it.each(Object.keys(families))("runs generated %s commands alike in the backgrou
     createStepProgram(stillWorld()),
     detached(createStepProgram(stillWorld())),
   ].map((steps) => new LoneShard({ steps })) as [LoneShard, LoneShard];
+  const { store } = background;
+  const evaluate = store.evaluate.bind(store);
+  store.evaluate = (request, at) => evaluate({ ...(request as StepRequest), isReplay: true }, at);
   // The background thread reads items more often.
   const commands = [1, 2]
     .flatMap((seed) => generateEpisode(family, seed).steps.flatMap((step) => step.commands))

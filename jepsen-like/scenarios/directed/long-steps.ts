@@ -3,14 +3,16 @@
 
 import { utf8 } from "../../../src/base/bytes.js";
 import { after } from "../../../src/base/time.js";
+import { groupSlice } from "../../../src/model/data-record.js";
 import type { DataRequest } from "../../../src/model/data-request.js";
+import { limits } from "../../../src/model/limits.js";
 import { slotOf } from "../../../src/model/slot.js";
 import { RequestQueue } from "../../../src/service/request-context.js";
 import { repliesText } from "../../world/sim/redis-requests.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import { simSlice } from "../../world/sim/sim-step-runner.js";
 import type { Directed } from "./directed.js";
-import { call, castOf, settle } from "./parts.js";
+import { call, castOf, settle, successor } from "./parts.js";
 import type { Stage } from "./stage.js";
 import { pairIn, run, step } from "./steps.js";
 
@@ -193,6 +195,49 @@ const ordered: Directed = {
   },
 };
 
+const large: Directed = {
+  name: "large-step-is-whole",
+  rule: "§16 a large record takes effect at once, although its items are stored in slices",
+  script(stage) {
+    const { shard, primary } = castOf(stage);
+    const [key] = pairIn(stage, shard);
+    const last = 3 * groupSlice.items;
+    const pairs = Array.from({ length: last + 1 }, (_, at) => `${key}${at} 1`).join(" ");
+    const read = `MGET ${key}0 ${key}${last - 1} ${key}${last}`;
+    const requests = [`MSET ${pairs}`, `INCR ${key}${last}`, read].map((commands) =>
+      step(commands, { writeConcern: "async" }),
+    );
+    settle(stage);
+    const seen = start(stage, primary, requests, new RequestQueue())();
+    stage.demand(seen === "OK 2 1 1 2", "I29", `a large write and what followed gave ${seen}`);
+    settle(stage);
+    stage.kill(primary);
+    const later = run(stage, successor(stage, shard, primary), read);
+    stage.demand(later === "1 1 2", "I29", `the next primary has ${later}`);
+    primary.boot();
+  },
+};
+
+const replyLost: Directed = {
+  name: "large-reply-lost",
+  rule: "§16 a retry whose reply is too large to replay fails at once",
+  script(stage) {
+    const { shard, primary } = castOf(stage);
+    const [key, other] = pairIn(stage, shard);
+    const [proxy = primary] = stage.others(primary);
+    run(stage, primary, `SET ${other} ${"v".repeat(limits.stepResultBytesMax)}`);
+    settle(stage);
+    const begun = stage.now;
+    const lost = stage.drop({ from: primary, to: proxy, kind: "answer" });
+    const replies = start(stage, proxy, [step(`INCR ${key}; GET ${other}`)]);
+    stage.runFor(500);
+    lost.release();
+    const seen = `${replies()} ${run(stage, primary, `GET ${key}`)}`;
+    stage.demand(seen === "INDETERMINATE 1", "I16", `a retried write gave ${seen}`);
+    stage.demand(stage.now - begun < 2500, "I22", "it was retried until its deadline");
+  },
+};
+
 export const longStepScenarios: readonly Directed[] = [
   validated,
   contended,
@@ -201,4 +246,6 @@ export const longStepScenarios: readonly Directed[] = [
   split,
   lateSplit,
   ordered,
+  large,
+  replyLost,
 ];

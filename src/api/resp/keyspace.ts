@@ -209,7 +209,7 @@ export class Keyspace {
     let items = 0;
     for (const { store, replica } of this.#options.node.copies()) {
       if (replica.role() !== "primary") continue;
-      items += store.stats().find(({ name }) => name === namespace)?.items ?? 0;
+      items += store.stats(true).find(({ name }) => name === namespace)?.items ?? 0;
     }
     return items;
   }

@@ -275,7 +275,10 @@ export class Victims {
     // Orders offer such an item only while they change from another policy.
     // ⚑ lasting-is-not-evicted
     const isLasting = namespace.isVolatile && items.expiresAt(item) === 0;
-    const mustStay = isDirty || isLasting;
+    // Its eviction would remove the item that has replaced it.
+    // ⚑ outdated-is-not-evicted
+    const isOutdated = state.deferred?.has(items.computeHash(item)) === true;
+    const mustStay = isDirty || isLasting || isOutdated;
     if (mustStay) this.#dirty = this.#pass(item, this.#dirty);
     return !mustStay;
   }

@@ -67,12 +67,13 @@ export class Sweeper {
       this.#state.expirations.acknowledge(acked);
       this.#state.tags.acknowledge(acked);
     }
-    if (max <= 0) return 0;
+    if (max <= 0 || this.#isPaused()) return 0;
     return this.#sweepPages(max) + this.#sweepExpired(max) + this.#sweepKilled(max);
   }
 
   /** Frees some dead items, because a namespace has more than its share. */
   relieve(): void {
+    if (this.#isPaused()) return;
     this.#sweepPages(reliefStep);
     this.#sweepExpired(reliefStep);
     this.#sweepKilled(reliefStep);
@@ -80,7 +81,14 @@ export class Sweeper {
 
   /** Checks about `max` more items for dead ones, because memory for tags is short. */
   hasten(max: number): void {
-    this.#sweepKilled(max);
+    if (!this.#isPaused()) this.#sweepKilled(max);
+  }
+
+  /** A deferred write may extend the TTL of an item that seems to have expired. */
+  #isPaused(): boolean {
+    // ⚑ sweep-awaits-deferred
+    const isPaused = this.#state.deferred !== undefined;
+    return isPaused;
   }
 
   /** Starts anew after the tables were replaced, or everything was removed. */

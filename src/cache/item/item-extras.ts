@@ -108,3 +108,8 @@ export function setSurvived(bytes: Uint8Array, at: number, sequence: Sequence): 
   float[0] = sequence;
   for (let i = 0; i < 8; i++) bytes[at + survivedOffset + i] = floatBytes[i]!;
 }
+
+/** When an item with these contents may be removed: expiry and grace; 0 = never. */
+export function endOf({ expiresAt, graceMs }: ItemContent): number {
+  return expiresAt === 0 ? 0 : expiresAt + graceMs;
+}

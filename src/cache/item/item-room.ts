@@ -20,7 +20,9 @@ export class ItemRoom {
   #first: Handle = none;
   #content = 0;
   /** Reserved for the other items of a group. */
-  readonly #more = new Reservations();
+  #more = new Reservations();
+  /** Reserved for the items of earlier groups, which are stored later. */
+  readonly #detached = new Set<Reservations>();
 
   constructor(arena: Arena, pieces: Pieces) {
     this.#arena = arena;
@@ -74,12 +76,37 @@ export class ItemRoom {
     return true;
   }
 
-  /** Releases all reservations. */
+  /** See {@link Reservations.covers}. */
+  covers(contents: Iterable<number>): boolean {
+    return this.#more.covers(contents);
+  }
+
+  /** Keeps the current group's reservations from other writes, until they are released. */
+  detach(): Reservations {
+    this.#detached.add(this.#more);
+    return this.exchange(new Reservations());
+  }
+
+  /** Makes the next writes use these reservations, and returns those that they replace. */
+  exchange(reserved: Reservations): Reservations {
+    const before = this.#more;
+    this.#more = reserved;
+    return before;
+  }
+
+  /** Whether writes use detached reservations now. */
+  get usesDetached(): boolean {
+    return this.#detached.has(this.#more);
+  }
+
+  releaseDetached(reserved: Reservations): void {
+    this.#detached.delete(reserved);
+    this.#free(reserved);
+  }
+
+  /** Releases all reservations that are not detached. */
   release(): void {
-    for (let one = this.#more.pop(); one !== undefined; one = this.#more.pop()) {
-      if (one.slot !== none) this.#arena.free(one.slot);
-      this.#pieces.free(one.first);
-    }
+    this.#free(this.#more);
     if (this.#slot !== none) this.#arena.free(this.#slot);
     this.#pieces.free(this.#first);
     this.#slot = none;
@@ -89,6 +116,8 @@ export class ItemRoom {
   /** Follows a slot that has moved. Returns whether it is the reserved one, not an item yet. */
   follow(from: Handle, to: Handle): boolean {
     if (this.#more.follow(from, to)) return true;
+    // ⚑ deferred-room-follows-moves
+    for (const reserved of this.#detached) if (reserved.follow(from, to)) return true;
     if (from === this.#first) this.#first = to;
     if (from !== this.#slot) return false;
     this.#slot = to;
@@ -113,6 +142,13 @@ export class ItemRoom {
     const first = this.#first;
     this.#first = none;
     return first;
+  }
+
+  #free(reserved: Reservations): void {
+    for (let one = reserved.pop(); one !== undefined; one = reserved.pop()) {
+      if (one.slot !== none) this.#arena.free(one.slot);
+      this.#pieces.free(one.first);
+    }
   }
 
   #allocateSlot(content: number): Handle {

@@ -11,7 +11,8 @@ type Part = "slot" | "first";
 const unindexedMax = 16;
 
 type Index = {
-  readonly byHandle: Map<Handle, Reservation>;
+  /** Built only when memory is compacted. */
+  byHandle: Map<Handle, Reservation> | undefined;
   /** Those that still have this part, by the size of their contents. */
   readonly free: Record<Part, Map<number, Reservation[]>>;
 };
@@ -28,9 +29,22 @@ export class Reservations {
     this.#all.push(one);
     if (this.#index !== undefined) enter(this.#index, one);
     else if (this.#all.length > unindexedMax) {
-      this.#index = { byHandle: new Map(), free: { slot: new Map(), first: new Map() } };
+      this.#index = { byHandle: undefined, free: { slot: new Map(), first: new Map() } };
       for (const each of this.#all) enter(this.#index, each);
     }
+  }
+
+  /** Whether there are many, including one for each of these content sizes. */
+  covers(contents: Iterable<number>): boolean {
+    const free = this.#index?.free.slot;
+    if (free === undefined) return false;
+    const counts = new Map<number, number>();
+    for (const content of contents) {
+      const count = (counts.get(content) ?? 0) + 1;
+      if (count > (free.get(content)?.length ?? 0)) return false;
+      counts.set(content, count);
+    }
+    return true;
   }
 
   /** Removes one. Call it until it returns undefined. */
@@ -48,7 +62,7 @@ export class Reservations {
     if (one === undefined) return none;
     const taken = one[part];
     one[part] = none;
-    this.#index?.byHandle.delete(taken);
+    this.#index?.byHandle?.delete(taken);
     return taken;
   }
 
@@ -57,22 +71,31 @@ export class Reservations {
     const one =
       this.#index === undefined
         ? this.#all.find(({ slot, first }) => slot === from || first === from)
-        : this.#index.byHandle.get(from);
+        : this.#byHandle(this.#index).get(from);
     if (one === undefined) return false;
     const part = one.slot === from ? "slot" : "first";
     one[part] = to;
-    this.#index?.byHandle.delete(from);
-    this.#index?.byHandle.set(to, one);
+    this.#index?.byHandle?.delete(from);
+    this.#index?.byHandle?.set(to, one);
     return part === "slot";
+  }
+
+  #byHandle(index: Index): Map<Handle, Reservation> {
+    if (index.byHandle !== undefined) return index.byHandle;
+    index.byHandle = new Map();
+    for (const one of this.#all) index.byHandle.set(one.slot, one).set(one.first, one);
+    return index.byHandle;
   }
 }
 
 function enter({ byHandle, free }: Index, one: Reservation): void {
-  for (const part of ["slot", "first"] as const) {
-    if (one[part] === none) continue;
-    byHandle.set(one[part], one);
-    const same = free[part].get(one.content);
-    if (same === undefined) free[part].set(one.content, [one]);
-    else same.push(one);
-  }
+  byHandle?.set(one.slot, one).set(one.first, one);
+  if (one.slot !== none) addBySize(free.slot, one);
+  if (one.first !== none) addBySize(free.first, one);
+}
+
+function addBySize(free: Map<number, Reservation[]>, one: Reservation): void {
+  const same = free.get(one.content);
+  if (same === undefined) free.set(one.content, [one]);
+  else same.push(one);
 }

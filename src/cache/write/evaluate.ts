@@ -4,6 +4,7 @@
 
 import { unreachable } from "../../base/assert.js";
 import type { RequestIdentity } from "../../model/data-request.js";
+import { replyLostText } from "../../model/long-steps/signals.js";
 import type { Evaluation, EvaluationContext, MutationRequest } from "../../model/shard-store.js";
 import { codedResult, type StepProgram } from "../../model/step.js";
 import { none } from "../eviction/item-access.js";
@@ -97,10 +98,7 @@ function answerRetry(
   const { outcome, version, insync } = earlier.row;
   const isCoded = kind === "step" && outcome.value > 0;
   const result = isCoded ? codedResult.encode(outcome.value) : earlier.row.result;
-  if (kind === "step" && result === undefined) {
-    const text = "command applied; reply too large to replay on retry";
-    return refuse("INDETERMINATE", text);
-  }
+  if (kind === "step" && result === undefined) return refuse("INDETERMINATE", replyLostText);
   const concern = writeConcern ?? state.named(namespace)?.config.writeConcern ?? "insync";
   return {
     kind: "answer",

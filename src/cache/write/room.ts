@@ -124,7 +124,7 @@ function refusalFor(shortage: Shortage, { state, namespace }: Decision, growth: 
     const why = namespace.evicts ? "of keys without a TTL and has" : "and has";
     const text = `namespace ${settings.name} is full ${why} eviction=${config.eviction}`;
     const full = refuse("OUT_OF_MEMORY", shortage === "never" ? text : `${text}: ${nodeFull}`);
-    return { ...full, isEarly: mayHaveDeadItems(namespace) };
+    return { ...full, isEarly: mayHaveDeadItems(namespace) || state.memory.deferred.size > 0 };
   }
   if (shortage === "node-full") return refuse("OUT_OF_MEMORY", nodeFull);
   if (othersMayLeave(namespace))

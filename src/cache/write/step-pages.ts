@@ -27,6 +27,9 @@ type Draft = {
 /** A changed page, and its new contents unless it is removed. */
 export type WrittenPage = { readonly change: PageChange; readonly value: Uint8Array | undefined };
 
+/** Returns a page by its key, to be neither kept nor changed. */
+type ReadPage = (key: Uint8Array) => Uint8Array | undefined;
+
 /** Bytes of an edit besides what it adds. */
 const editHeadBytes = 8;
 
@@ -46,18 +49,14 @@ export function storedPages(state: ShardState, namespace: Namespace, pages: Page
 export class DraftPages implements StepPages {
   readonly #id: Uint8Array;
   readonly #footprint: number;
-  readonly #read: (key: Uint8Array) => Uint8Array | undefined;
+  readonly #read: ReadPage | undefined;
   readonly #allocate: (length: number) => Uint8Array;
   /** Unchanged pages, as views that are valid during the step. */
   readonly #seen = new Map<number, Uint8Array>();
   readonly #drafts = new Map<number, Draft>();
 
-  /** @param read a page by its key, to be neither kept nor changed */
-  constructor(
-    { id, footprint }: PagesOf,
-    read: (key: Uint8Array) => Uint8Array | undefined,
-    allocate = pageBuffer,
-  ) {
+  /** @param read undefined = no page is stored yet */
+  constructor({ id, footprint }: PagesOf, read: ReadPage | undefined, allocate = pageBuffer) {
     this.#allocate = allocate;
     this.#id = id;
     this.#footprint = footprint;
@@ -127,7 +126,7 @@ export class DraftPages implements StepPages {
   #unchanged(page: number): Uint8Array | undefined {
     let bytes = this.#seen.get(page);
     if (bytes !== undefined) return bytes;
-    bytes = this.#read(pageKey(this.#id, page));
+    bytes = this.#read?.(pageKey(this.#id, page));
     if (bytes !== undefined) this.#seen.set(page, bytes);
     return bytes;
   }

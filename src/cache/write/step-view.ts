@@ -21,13 +21,14 @@ import type {
   StepWait,
   StepWrite,
 } from "../../model/step.js";
-import { none } from "../eviction/item-access.js";
+import { type Handle, none } from "../eviction/item-access.js";
 import { keysFrom } from "../walk.js";
 import { type Decision, stillDirty, type Target } from "./decision.js";
 import { checkItemTags, checkKey, checkTtl, checkValue } from "./request-check.js";
+import type { Stored } from "./room.js";
 import { Draft } from "./step-draft.js";
 import { withOwnChanges } from "./step-keys.js";
-import { type DraftPages, storedPages, tooManyPages, type WrittenPage } from "./step-pages.js";
+import { DraftPages, storedPages, tooManyPages, type WrittenPage } from "./step-pages.js";
 
 /** The cluster version that introduced pages. */
 const pagesSince = 3;
@@ -48,6 +49,11 @@ export class StepView implements StepItems {
   hasMissed = false;
   awaits: StepWait | undefined;
   readonly hasWaited: boolean;
+  /**
+   * Whether it repeats the writes of a long operation. That has counted its reads and its keys, and
+   * does not return to a key that it has written, so drafts need no index.
+   */
+  readonly isReplay: boolean;
   readonly #decision: Decision;
   readonly #request: StepRequest;
   readonly #slot: Slot;
@@ -69,6 +75,7 @@ export class StepView implements StepItems {
     this.namespace = { name: request.namespace, config: namespace.config };
     this.key = request.key;
     this.last = last;
+    this.isReplay = request.isReplay === true;
     this.#keysMax = this.mayDefer ? limits.longStepChangesMax : limits.stepChangesMax;
     this.hasWaited = (request.waitedMs ?? 0) > 0;
     // ⚑ steps-keep-their-clock
@@ -102,7 +109,7 @@ export class StepView implements StepItems {
 
   newPages(): StepPages {
     const id = pagesId(this.#slot, this.last, this.#paged++);
-    return this.#pagesOf({ id, footprint: 0 });
+    return new DraftPages({ id, footprint: 0 }, undefined);
   }
 
   set(key: Uint8Array, value: Uint8Array, { ttl, tags, pages }: StepWrite): void {
@@ -187,6 +194,19 @@ export class StepView implements StepItems {
     return changes;
   }
 
+  /** The stored items that the result of {@link changes} replaces and deletes. */
+  displaced(changes: readonly GroupChange[]): { items: Stored[]; deleted: Handle[] } {
+    const items: Stored[] = [];
+    const deleted: Handle[] = [];
+    let at = 0;
+    for (const { change, key, target } of this.#drafts) {
+      const item = change === undefined ? undefined : changes[at++];
+      if (item?.kind === "set") items.push({ key, item, replaced: target.present });
+      else if (item?.kind === "delete") deleted.push(target.present);
+    }
+    return { items, deleted };
+  }
+
   /** The keys that were deleted and then written again, for linked clusters. */
   recreated(): Uint8Array[] | undefined {
     let keys: Uint8Array[] | undefined;
@@ -231,8 +251,7 @@ export class StepView implements StepItems {
     this.#bytes += bytes;
     if (this.#bytes <= limits.stepBytesMax) return;
     if (!this.mayDefer) throw tooManyBytes(limits.stepBytesMax);
-    // Only the commit of a long operation brings its own program.
-    if (this.#request.program === undefined) throw exceedsSlice();
+    if (!this.isReplay) throw exceedsSlice();
     if (this.#bytes > limits.longStepBytesMax) throw tooManyBytes(limits.longStepBytesMax);
   }
 
@@ -248,7 +267,7 @@ export class StepView implements StepItems {
       throw new CacheError("ORIGIN_BUSY", stillDirty);
     }
     if (draft.change === undefined) this.#count(key.length);
-    if (this.#drafts.length <= this.#keysMax) return draft;
+    if (this.isReplay || this.#drafts.length <= this.#keysMax) return draft;
     throw tooManyKeys(this.#keysMax);
   }
 
@@ -260,6 +279,8 @@ export class StepView implements StepItems {
   }
 
   #known(key: Uint8Array): Draft | undefined {
+    const last = this.#lastUsed;
+    if (this.isReplay) return last !== undefined && bytesEqual(last.key, key) ? last : undefined;
     return this.#byKey === undefined
       ? this.#drafts.find((draft) => bytesEqual(draft.key, key))
       : this.#byKey.get(byteText(key));
@@ -276,7 +297,7 @@ export class StepView implements StepItems {
     const draft = new Draft(this.#decision, key, this.#behindMs, this.#request.isRead);
     this.#noteRead(draft.target);
     this.#byKey?.set(byteText(key), draft);
-    if (this.#drafts.push(draft) > unindexedMax) {
+    if (this.#drafts.push(draft) > unindexedMax && !this.isReplay) {
       this.#byKey ??= new Map(this.#drafts.map((one) => [byteText(one.key), one]));
     }
     return draft;
@@ -288,10 +309,10 @@ export class StepView implements StepItems {
     if (live === none) {
       this.#reveal(this.#decision.revealedByMiss(target));
       this.hasMissed = true;
-      namespace.countMiss(hash, now);
+      if (!this.isReplay) namespace.countMiss(hash, now);
       return;
     }
-    namespace.countHit(live, hash, now);
+    if (!this.isReplay) namespace.countHit(live, hash, now);
     const version = state.items.version(live);
     if (state.items.insync(live)) this.#reveal(version);
     else if (version > this.newest) this.newest = version;

@@ -8,12 +8,11 @@ import type { StepRequest } from "../../model/data-request.js";
 import { limits } from "../../model/limits.js";
 import type { Evaluation } from "../../model/shard-store.js";
 import type { StepProgram } from "../../model/step.js";
-import type { Handle } from "../eviction/item-access.js";
 import type { NewItem } from "../node-memory.js";
 import { pageItem, reusePageBuffers } from "../page-edits.js";
 import { type Decision, done } from "./decision.js";
 import { type RequestRefusal, refuse } from "./request-check.js";
-import { roomFor, type Stored } from "./room.js";
+import { roomFor } from "./room.js";
 import { StepView } from "./step-view.js";
 
 /** The cluster version that introduced steps. */
@@ -34,6 +33,8 @@ export function decideStep(
     return refuse("UNIMPLEMENTED", "this node has no engine for atomic operations");
   reusePageBuffers();
   const view = new StepView(decision, request);
+  // Both records together might exceed a limit that only counts stored items.
+  if (view.isReplay && decision.namespace.mayRefuse) while (decision.state.memory.writeDeferred());
   try {
     return commit(decision, view, program(request.call, view));
   } catch (error) {
@@ -64,7 +65,7 @@ function commit(decision: Decision, view: StepView, result: Uint8Array): Evaluat
       awaits,
     };
   }
-  const { state, namespace, last } = decision;
+  const { namespace, last } = decision;
   const pages: PageChange[] = [];
   const newPages: NewItem[] = [];
   for (const { change, value } of view.pageChanges()) {
@@ -72,21 +73,16 @@ function commit(decision: Decision, view: StepView, result: Uint8Array): Evaluat
     if (value !== undefined) newPages.push({ key: change.key, item: pageItem(value, last) });
   }
   view.demandRoomForTags(changes);
-  const items: Stored[] = [];
-  const deleted: Handle[] = [];
-  for (const item of changes) {
-    const { key } = item;
-    if (item.kind === "set") items.push({ key, item, replaced: state.find(namespace, key) });
-    else if (item.kind === "delete") deleted.push(state.find(namespace, key));
-  }
+  const { items, deleted } = view.displaced(changes);
   const evictions = roomFor(decision, items, newPages, deleted);
   if ("kind" in evictions) return evictions;
   const { id } = namespace;
   const kept = dedupe && result.length <= limits.stepResultBytesMax ? result : undefined;
-  const record: GroupRecord =
+  const group: GroupRecord =
     pages.length === 0
       ? { kind: "group", namespace: id, changes, insync, dedupe, result: kept }
       : { kind: "paged-group", namespace: id, changes, insync, dedupe, result: kept, pages };
+  const record = view.isReplay ? { ...group, isOwned: true } : group;
   const records = evictions.length === 0 ? [record] : [...evictions, record];
   return {
     kind: "apply",

@@ -341,6 +341,11 @@ export class ShardJournal implements CopyJournal {
     const { header, segment, baseBytes } = writer;
     this.#reviewAtBytes = segment.bytes + slackBytes / 8;
     if (segment.bytes <= slackBytes) return;
+    // The size of the live data is not known yet.
+    if (this.#copy().store.hasDeferred) {
+      this.#watchSize(writer);
+      return;
+    }
     const limit = this.#limit();
     if (!segment.hasSyncedBase) {
       // No segment can be deleted yet, so only backpressure bounds the disk use.

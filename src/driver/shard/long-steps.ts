@@ -36,8 +36,9 @@ import { WaitQueue } from "../../model/wait-queue.js";
 import type { Clock } from "../../ports/clock.js";
 import type { StepRunner } from "../../ports/step-runner.js";
 import type { Timer, Timers } from "../../ports/timers.js";
+import type { LogMemory } from "../../replication/log-memory.js";
 import type { Replica } from "../../replication/replica.js";
-import { ReadSet } from "./read-set.js";
+import { type Commit, ReadSet } from "./read-set.js";
 import { overloaded } from "./refusals.js";
 import { type Executed, refuse, type ShardCall } from "./shard-call.js";
 
@@ -53,6 +54,7 @@ export type LongStepsOptions = {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly stepRunner: StepRunner;
+  readonly logMemory: LogMemory;
 };
 
 type Waiting<Request = MutationRequest> = {
@@ -89,6 +91,9 @@ const startMsMin = limits.longDeadlineMs / 10;
 const waitShare = 0.7;
 const restartsMax = 3;
 const checkMs = 50;
+const smallOutcomeBytes = 64 * 1024;
+/** What the replication log allows for each change besides its key and value. */
+const changeBytes = 96;
 /** Blocked writes that resume in one turn. */
 const resumedAtOnce = 512;
 
@@ -219,6 +224,7 @@ export class LongSteps {
 
   /** Resumes blocked writes before the next operation can lock their keys again. */
   #advance(): void {
+    if (this.#writes.running === undefined) this.#options.logMemory.unprepare();
     const resumed = this.#blocked.take(undefined, resumedAtOnce, (by) => !this.#isRunning(by));
     for (const { primary, request, call } of resumed) this.#execute(primary, request, call);
     if (resumed.length === resumedAtOnce) {
@@ -260,18 +266,39 @@ export class LongSteps {
         return fetchResponse.encode([{ kind: "error", code: found.code, message: found.message }]);
       },
       done: (bytes) => {
-        running.run = undefined;
-        this.#commit(
-          running,
-          reads,
-          bytes instanceof Error ? failure(bytes) : longOutcome.decode(bytes),
-        );
+        const slices = this.#prepare(reads, bytes);
+        const next = (): void => {
+          const { done, value } = slices.next();
+          running.run = done ? undefined : this.#options.timers.after(0, next);
+          if (done) this.#commit(running, reads, value);
+        };
+        next();
       },
     });
   }
 
+  /** Everything before the atomic part. A small outcome does not yield. */
+  *#prepare(reads: ReadSet, bytes: Uint8Array | Error): Generator<void, Commit> {
+    if (bytes instanceof Error) return yield* reads.prepare(failure(bytes));
+    const isLarge = bytes.length > smallOutcomeBytes;
+    if (isLarge) yield;
+    const outcome = longOutcome.decode(bytes);
+    if (isLarge) yield;
+    const commit = yield* reads.prepare(outcome);
+    if (outcome.kind === "done") {
+      const changes = outcome.writes.reduce(
+        (sum, { pages }) => sum + 1 + (pages?.changes.length ?? 0),
+        0,
+      );
+      const written = bytes.length - outcome.result.length;
+      yield* this.#options.logMemory.prepare(written + changes * changeBytes);
+    }
+    if (isLarge) yield;
+    return commit;
+  }
+
   /** A commit may have to wait for eviction or for a long read, and keeps its locks meanwhile. */
-  #commit(running: Running, reads: ReadSet, outcome: LongOutcome): void {
+  #commit(running: Running, reads: ReadSet, commit: Commit): void {
     const { primary, request, call, attempts } = running;
     const respond = (executed: Executed): void => {
       const hasConflict = !executed.ok && reads.hasConflict && executed.error.outcome === "refused";
@@ -283,11 +310,10 @@ export class LongSteps {
         this.#attempt(running);
       } else this.#execute(primary, request, call);
     };
-    const program: StepProgram = (_call, items) => reads.commit(outcome, items);
+    const program: StepProgram = (_call, items) => reads.commit(commit, items);
     running.program = program;
-    this.#execute(primary, { ...request, program }, { ...call, respond });
-    const hasWrites = outcome.kind === "done" && outcome.writes.length > 0;
-    if (!hasWrites && running.run === undefined) this.#end(running);
+    this.#execute(primary, { ...request, program, isReplay: true }, { ...call, respond });
+    if (commit.writes.length === 0 && running.run === undefined) this.#end(running);
   }
 
   #execute(primary: Primary, request: DataRequest, call: ShardCall): void {

@@ -4,6 +4,7 @@
 
 import { byteText } from "../../base/bytes.js";
 import { CacheError } from "../../model/cache-error.js";
+import { groupSlice } from "../../model/data-record.js";
 import {
   type Fetch,
   type Fetched,
@@ -19,6 +20,17 @@ import type { StepItem, StepItems, StepPages } from "../../model/step.js";
 
 /** `version` 0 = the key was absent. */
 type Read = { readonly key: Uint8Array; readonly version: number; readonly expiresAt: number };
+
+/** An outcome, arranged so that its commit visits each key once. */
+export type Commit = {
+  readonly outcome: LongOutcome;
+  /** Each with the read of its key; undefined = it is a blind write. */
+  readonly writes: readonly { readonly write: LongWrite; readonly read: Read | undefined }[];
+  /** The reads of keys that are not written. */
+  readonly reads: readonly Read[];
+  /** The reads of keys whose pages a write builds on. */
+  readonly pageOwners: ReadonlyMap<LongWrite, Read>;
+};
 
 /** Items up to this size are sent with their value. */
 const eagerBytesMax = 8192;
@@ -76,49 +88,62 @@ export class ReadSet {
     return { kind: "item", version, expiresAt, bytes, frequency, hasPages, value };
   }
 
+  /** Does the part of the commit that does not depend on the shard, in slices. */
+  *prepare(outcome: LongOutcome): Generator<void, Commit> {
+    const writes: Commit["writes"][number][] = [];
+    const pageOwners = new Map<LongWrite, Read>();
+    const written = new Set<Read | undefined>();
+    for (const write of outcome.kind === "done" ? outcome.writes : []) {
+      const read = this.#reads.get(byteText(write.key));
+      const owner = write.pages?.of && this.#reads.get(byteText(write.pages.of));
+      if (owner !== undefined) pageOwners.set(write, owner);
+      written.add(read);
+      if (writes.push({ write, read }) % (4 * groupSlice.items) === 0) yield;
+    }
+    const reads = [...this.#reads.values()].filter((read) => !written.has(read));
+    return { outcome, writes, reads, pageOwners };
+  }
+
   /**
    * Repeats the operation's writes as an ordinary step, and returns its result.
    * @throws {CacheError} on a conflict, or with the operation's own error
    */
-  commit(outcome: LongOutcome, items: StepItems): Uint8Array {
-    const all = outcome.kind === "done" ? outcome.writes : [];
-    const writes = all.filter((write) => !this.#hasLapsed(write, items));
-    // ⚑ long-step-validates-reads
-    this.#validate(writes, items);
+  commit({ outcome, writes, reads, pageOwners }: Commit, items: StepItems): Uint8Array {
+    if (this.hasConflict) throw this.#conflict();
+    for (const read of reads) this.#validate(read, items, false);
     if (outcome.kind === "error") throw new CacheError(outcome.code, outcome.message);
     if (outcome.awaits !== undefined) items.wait(outcome.awaits);
     if (outcome.allowsOverLimit) items.allowOverLimit();
     // Before any write, which may replace the item that has the pages.
-    const pages = writes.map((write) => write.pages && changedPages(write.pages, items));
-    for (const [at, { key, isDeleted, value, tags, expiresAt }] of writes.entries()) {
-      if (isDeleted) items.delete(key);
-      const ttl = tags === undefined ? "keep" : "none";
-      if (value !== undefined) items.set(key, value, { ttl, tags: tags ?? [], pages: pages[at] });
-      if (expiresAt === undefined) continue;
-      items.expire(key, expiresAt === 0 ? "none" : Math.max(1, Math.floor(expiresAt - items.now)));
+    const stored = new Map<LongWrite, StepPages | undefined>();
+    for (const [write, owner] of pageOwners) {
+      if (hasLapsed(write, this.#reads.get(byteText(write.key)), items)) continue;
+      this.#validate(owner, items, true);
+      stored.set(write, items.pages(owner.key));
+    }
+    for (const { write, read } of writes) {
+      const isLapsed = hasLapsed(write, read, items);
+      if (read !== undefined) this.#validate(read, items, !isLapsed && modifies(write));
+      if (isLapsed) continue;
+      const { pages } = write;
+      replay(
+        write,
+        items,
+        pages && changedPages(pages, pages.of ? stored.get(write) : items.newPages()),
+      );
     }
     return outcome.result;
   }
 
-  /** Whether a write only changes an item that has expired since, together with that change. */
-  #hasLapsed({ key, isDeleted, tags, expiresAt }: LongWrite, { now }: StepItems): boolean {
-    if (isDeleted || tags !== undefined || expiresAt !== undefined) return false;
-    const end = this.#reads.get(byteText(key))?.expiresAt ?? 0;
-    return end !== 0 && end <= now;
-  }
-
-  #validate(writes: readonly LongWrite[], items: StepItems): void {
-    if (this.hasConflict) throw this.#conflict();
-    let modified: ReadonlySet<string> | undefined;
-    for (const [name, read] of this.#reads) {
-      const item = items.get(read.key);
-      if (isUnchanged(read, item)) continue;
-      // As in Redis, time stands still for the operation. Otherwise one that reads many keys with
-      // a TTL would never commit.
-      const hasExpired = item === undefined && read.expiresAt !== 0 && read.expiresAt <= items.now;
-      modified ??= modifiedKeys(writes);
-      if (!hasExpired || modified.has(name)) throw this.#conflict();
-    }
+  /** @param isModified whether a write builds on the stored item or its pages */
+  #validate(read: Read, items: StepItems, isModified: boolean): void {
+    const item = items.get(read.key);
+    if (isUnchanged(read, item)) return;
+    // As in Redis, time stands still for the operation. Otherwise one that reads many keys with
+    // a TTL would never commit.
+    const isExcused = item === undefined && hasExpired(read, items) && !isModified;
+    // ⚑ long-step-validates-reads
+    if (!isExcused) throw this.#conflict();
   }
 
   #conflict(): CacheError {
@@ -135,21 +160,33 @@ function isUnchanged({ version, expiresAt }: Read, item: StepItem | undefined): 
   return (item?.version ?? 0) === version && (item?.expiresAt ?? 0) === expiresAt;
 }
 
-/** The keys whose stored item or pages the writes build on. */
-function modifiedKeys(writes: readonly LongWrite[]): Set<string> {
-  const names = new Set<string>();
-  for (const { key, isDeleted, tags, pages } of writes) {
-    if (!isDeleted && tags === undefined) names.add(byteText(key));
-    if (pages?.of !== undefined) names.add(byteText(pages.of));
-  }
-  return names;
+function hasExpired({ expiresAt }: Read, { now }: StepItems): boolean {
+  return expiresAt !== 0 && expiresAt <= now;
+}
+
+function modifies({ isDeleted, tags }: LongWrite): boolean {
+  return !isDeleted && tags === undefined;
+}
+
+/** Whether a write only changes an item that has expired since, together with that change. */
+function hasLapsed(write: LongWrite, read: Read | undefined, items: StepItems): boolean {
+  if (read === undefined || write.expiresAt !== undefined) return false;
+  return modifies(write) && hasExpired(read, items);
+}
+
+function replay(write: LongWrite, items: StepItems, pages: StepPages | undefined): void {
+  const { key, isDeleted, value, tags, expiresAt } = write;
+  if (isDeleted) items.delete(key);
+  const ttl = tags === undefined ? "keep" : "none";
+  if (value !== undefined) items.set(key, value, { ttl, tags: tags ?? [], pages });
+  if (expiresAt === undefined) return;
+  items.expire(key, expiresAt === 0 ? "none" : Math.max(1, Math.floor(expiresAt - items.now)));
 }
 
 function changedPages(
-  { of, changes }: NonNullable<LongWrite["pages"]>,
-  items: StepItems,
+  { changes }: NonNullable<LongWrite["pages"]>,
+  pages: StepPages | undefined,
 ): StepPages {
-  const pages = of === undefined ? items.newPages() : items.pages(of);
   if (pages === undefined)
     throw new CacheError("INTERNAL", "the pages of a large collection are missing");
   for (const change of changes) {

@@ -26,7 +26,7 @@ import {
 import type { CacheEngine, ShardStore } from "../../model/shard-store.js";
 import type { PeerTransport } from "../../ports/peer-transport.js";
 import type { StepRunner } from "../../ports/step-runner.js";
-import type { Timers } from "../../ports/timers.js";
+import type { Timer, Timers } from "../../ports/timers.js";
 import type { RoundCounter } from "../../replication/backup.js";
 import { CatchUpPacer } from "../../replication/catch-up-pacer.js";
 import { Contacts, contactMs } from "../../replication/contacts.js";
@@ -119,6 +119,7 @@ export class ShardTable {
   #tickedAt: Instant = longAgo;
   #allTickedAt: Instant = longAgo;
   #quietTicks = 0;
+  #deferredTimer: Timer | undefined;
   /** Whether all copies are sealed, since the node ends. */
   isSealed = false;
   /** Whether its copies have been given up. */
@@ -143,11 +144,11 @@ export class ShardTable {
     });
     const replicate = (): void => this.#dirty.run(this.#drain);
     this.room = new Evictor(options.engine, this.#drivers, this.memory, replicate);
-    this.longSteps = new LongSteps(options);
     this.#reports = new ReplicaReports(options);
     const isFull = () => this.memory.isFull();
     this.journals = new Journals({ ...options, ...options.journal, isFull, copies: this.#drivers });
     this.#logMemory = new LogMemory(options.memoryBytes);
+    this.longSteps = new LongSteps({ ...options, logMemory: this.#logMemory });
     this.#reclaimer = new Reclaimer({
       shards: () => this.#drivers.keys(),
       reclaim: (shard, max) => this.#drivers.get(shard)?.replica.sweep(max) ?? 0,
@@ -402,6 +403,17 @@ export class ShardTable {
     // A copy that is marked again in the meantime gets another turn after the others.
     this.#dirty.run(this.#drain);
     this.#frames.send();
+    if (this.#options.engine.hasDeferred()) this.#writeDeferredSoon();
+  }
+
+  /** Stores the items of large records, one slice per turn. */
+  #writeDeferredSoon(): void {
+    const { timers, engine, wake } = this.#options;
+    this.#deferredTimer ??= timers.after(1, () => {
+      this.#deferredTimer = undefined;
+      engine.writeDeferred();
+      wake();
+    });
   }
 
   /** The lease was renewed, so held replies may leave. */

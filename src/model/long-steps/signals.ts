@@ -1,6 +1,6 @@
-// The two internal errors of long scripts and commands (PROTOCOL §16): "move this to the background
-// thread" and "timed out there". They are recognized by their text, so that they pass through
-// forwarded responses like any other error.
+// The internal errors of long scripts and commands (PROTOCOL §16): "move this to the background
+// thread", "timed out there" and "the reply is lost". They are recognized by their text, so that
+// they pass through forwarded responses like any other error.
 
 import { CacheError } from "../cache-error.js";
 
@@ -27,3 +27,6 @@ export function needsTime(): CacheError {
 export function isNeedsTime({ message }: CacheError): boolean {
   return message === needsTimeText;
 }
+
+/** The response to a retry of a step that has taken effect. Every further retry gets it, too. */
+export const replyLostText = "command applied; reply too large to replay on retry";

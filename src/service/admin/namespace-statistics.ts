@@ -111,14 +111,17 @@ export class NamespaceStatistics {
 }
 
 /** The counters of a node since it started, including those of copies that it no longer has. */
-export function* countedBy(node: NodeDriver): Iterable<{
+export function* countedBy(
+  node: NodeDriver,
+  isExact = false,
+): Iterable<{
   readonly shard: ShardId;
   readonly leads: boolean;
   readonly stats: NamespaceStats;
 }> {
   for (const { shard, store, replica } of node.copies()) {
     const leads = replica.role() === "primary";
-    for (const stats of store.stats()) yield { shard, leads, stats };
+    for (const stats of store.stats(isExact)) yield { shard, leads, stats };
   }
   const { namespaces } = node.state;
   for (const { shard, stats } of node.options.engine.past()) {
@@ -130,13 +133,16 @@ export function* countedBy(node: NodeDriver): Iterable<{
 }
 
 /** The same, summed over shards: `times` copies with the same role have equal counters. */
-export function* countedByRole(node: NodeDriver): Iterable<{
+export function* countedByRole(
+  node: NodeDriver,
+  isExact = false,
+): Iterable<{
   readonly leads: boolean;
   readonly stats: NamespaceStats;
   readonly times: number;
 }> {
   const [led, others] = [new Map<NamespaceStats, number>(), new Map<NamespaceStats, number>()];
-  for (const { leads, stats } of countedBy(node)) {
+  for (const { leads, stats } of countedBy(node, isExact)) {
     // All copies of an unused namespace share one object, and most copies are unused.
     const seen = leads ? led : others;
     seen.set(stats, (seen.get(stats) ?? 0) + 1);
@@ -150,7 +156,8 @@ function rowsOf(node: NodeDriver, question: StatsQuestion): readonly StatsRow[] 
   const sums = new Map<string, StatsRow>();
   const isWanted = ({ name }: NamespaceStats): boolean =>
     question.namespace === "" || question.namespace === name;
-  for (const { leads, stats, times } of countedByRole(node)) {
+  // DBSIZE must count all keys of an atomic operation.
+  for (const { leads, stats, times } of countedByRole(node, true)) {
     if (!isWanted(stats)) continue;
     const row = { namespace: stats.name, shard: undefined, counts: countsOf(stats, leads) };
     add(sums, row, times);

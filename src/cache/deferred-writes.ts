@@ -1,0 +1,72 @@
+// The items of a large group record that are not stored yet (PROTOCOL §16). The record has taken
+// effect, and their memory is reserved. They are stored in slices, or when their key is looked up,
+// so no reader can tell the difference.
+
+import { groupSlice } from "../model/data-record.js";
+import type { ItemRoom } from "./item/item-room.js";
+import type { Reservations } from "./item/reservations.js";
+
+export type DeferredWritesParts = {
+  /** Its current reservations are those of the record. */
+  readonly room: ItemRoom;
+  /** Whether one of the items has tags. */
+  readonly isTagged: boolean;
+  /** Stores the change at an index of the record, and returns its size in bytes. */
+  readonly write: (index: number) => number;
+  readonly onDone: () => void;
+};
+
+export class DeferredWrites {
+  readonly isTagged: boolean;
+  readonly #parts: DeferredWritesParts;
+  readonly #reserved: Reservations;
+  /** Indexes by key hash. Signed hashes are faster keys. */
+  readonly #pending: Map<number, number>;
+  readonly #order: Iterator<number, undefined>;
+
+  /** @param pending the index of each change by `hash | 0` of its key */
+  constructor(pending: Map<number, number>, parts: DeferredWritesParts) {
+    this.isTagged = parts.isTagged;
+    this.#parts = parts;
+    this.#reserved = parts.room.detach();
+    this.#pending = pending;
+    this.#order = pending.keys();
+  }
+
+  /** Whether the stored item with this hash may be out of date. */
+  has(hash: number): boolean {
+    return this.#pending.has(hash | 0);
+  }
+
+  /** Stores the change with this hash, if any, and returns its size. No other item moves. */
+  write(hash: number): number {
+    const index = this.#pending.get(hash | 0);
+    if (index === undefined) return 0;
+    this.#pending.delete(hash | 0);
+    const { room, write } = this.#parts;
+    const others = room.exchange(this.#reserved);
+    try {
+      return write(index);
+    } finally {
+      room.exchange(others);
+    }
+  }
+
+  /** False = all are stored now, and this object must not be used again. */
+  writeSlice(): boolean {
+    for (let items = 0, bytes = 0; items < groupSlice.items && bytes < groupSlice.bytes; items++) {
+      const hash = this.#order.next().value;
+      if (hash === undefined) {
+        this.#parts.room.releaseDetached(this.#reserved);
+        this.#parts.onDone();
+        return false;
+      }
+      bytes += this.write(hash);
+    }
+    return true;
+  }
+
+  finish(): void {
+    while (this.writeSlice());
+  }
+}
