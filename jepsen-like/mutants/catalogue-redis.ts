@@ -37,6 +37,13 @@ export const redisMutants: readonly Mutant[] = [
     seedsMax: 3,
   },
   {
+    name: "large-reply-discarded",
+    rule: "§16 a reply that is too large to replay waits for a lapsed lease",
+    at: "large-reply-awaits-lease",
+    change: valued("false"),
+    test: "test/driver/long-steps.test.ts",
+  },
+  {
     name: "lost-reply-retried",
     rule: "§16 a retry whose reply is too large to replay fails at once",
     at: "lost-reply-is-final",

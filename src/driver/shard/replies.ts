@@ -11,6 +11,7 @@ import type {
   ServedBy,
 } from "../../model/data-request.js";
 import type { Sequence, ShardTime } from "../../model/ids.js";
+import { limits } from "../../model/limits.js";
 import type { SlotRange } from "../../model/shard-map.js";
 import type { Evaluation, MutationRequest, ReadResult } from "../../model/shard-store.js";
 
@@ -146,4 +147,10 @@ function versionOf(
 
 function remaining(expiresAt: ShardTime, now: ShardTime): number | undefined {
   return expiresAt === 0 ? undefined : Math.max(1, Math.ceil(expiresAt - now));
+}
+
+/** Whether a step takes effect with a result that its record cannot hold. */
+export function hasLargeResult(evaluation: Evaluation): boolean {
+  const result = evaluation.kind === "apply" ? evaluation.step?.result : undefined;
+  return result !== undefined && result.length > limits.stepResultBytesMax;
 }

@@ -53,7 +53,7 @@ import { type Cause, LinkRecords } from "./link-records.js";
 import { leaseEndOf, nearTerms } from "./near-terms.js";
 import { outageRecords, staleReport } from "./outage.js";
 import { indeterminate, lapsed, overloaded, unknownNamespace } from "./refusals.js";
-import { type ReplyContext, replyTo, replyToRead } from "./replies.js";
+import { hasLargeResult, type ReplyContext, replyTo, replyToRead } from "./replies.js";
 import { ShardAnswers } from "./shard-answers.js";
 import { refuse, type ShardCall } from "./shard-call.js";
 import { type FlushStats, type ReadyFlush, ShardFlushes } from "./shard-flushes.js";
@@ -617,7 +617,10 @@ export class ShardDriver {
     const need = insync ? sequence : readBy(evaluation);
     const reply = (): DataReply =>
       replyTo(request, evaluation, this.#replyContext(call.now, sequence));
-    if (need <= replica.acked()) {
+    // A retry could not replay this reply, so it waits for the lease to be renewed.
+    // ⚑ large-reply-awaits-lease
+    const awaitsLease = hasLargeResult(evaluation) && !this.mayServe();
+    if (need <= replica.acked() && !awaitsLease) {
       if (this.mayServe()) call.respond({ ok: true, reply: reply() });
       else call.respond({ ok: false, error: lapsed() });
       return true;
