@@ -68,10 +68,10 @@ const methods = [
   "redis-activity",
   "links",
   "data-batch",
-  "data-commands",
   "message-part",
   "shard-usage",
   "invalidate-4",
+  "data-commands",
 ] as const;
 export type CallMethod = (typeof methods)[number];
 

@@ -56,7 +56,7 @@ export type ExecuteOptions = {
   /** The epoch that the caller routed by; 0 = none. */
   readonly epoch: number;
   /** Whether an earlier attempt may have taken effect. A refusal must then not claim otherwise. */
-  readonly isRepeated?: boolean;
+  readonly isRepeated?: boolean | undefined;
   /**
    * Milliseconds to wait for an owner. Default: `limits.ownerWaitMs`, after which most callers try
    * another node.

@@ -9,6 +9,7 @@ import { fromUtf8, utf8 } from "../../src/base/bytes.js";
 import { Random } from "../../src/base/random.js";
 import { limits } from "../../src/model/limits.js";
 import { slotOf } from "../../src/model/slot.js";
+import { SlotSequences } from "../../src/model/slot-sequences.js";
 import { createStepProgram } from "../../src/redis/executor.js";
 import { decodeResult, PreparedCall } from "../../src/redis/steps.js";
 import { type CacheClient, connect } from "../../src/sdk/index.js";
@@ -100,6 +101,25 @@ describe("at a node that forwards", () => {
     slow.stream.resume();
     await replies;
     expect(await observer.getdel("paused")).toBe("60");
+  });
+
+  it("pipelined scripts share round trips", async () => {
+    vi.spyOn(TurnShare.prototype, "isSpent", "get").mockReturnValue(false);
+    const requests = countRequests();
+    const lines = times(60, () => ["EVAL", "return redis.call('INCR', KEYS[1])", "1", "scripted"]);
+    expect(await pipelined(other.client(), lines)).toEqual(times(60, (at) => `${at + 1}`));
+    expect(requests.total).toBeLessThan(20);
+  });
+
+  it("a write that changes nothing still counts for read-your-writes", async () => {
+    const keys = times(20, (at) => `member:${at}`);
+    for (const key of keys) await owner.client().sadd(key, "x");
+    const far = other.client();
+    const requests = countRequests();
+    const noted = vi.spyOn(SlotSequences.prototype, "note");
+    for (const key of keys) expect(await far.sadd(key, "x")).toBe(0);
+    expect(requests.total).toBeGreaterThan(0);
+    expect(noted.mock.calls.length).toBeGreaterThanOrEqual(requests.total);
   });
 
   it("the writes of one slot travel together, one request at a time", async () => {

@@ -3,6 +3,7 @@
 import type { Redis } from "ioredis";
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from "vitest";
 import { TurnShare } from "../../src/api/admission/turn-share.js";
+import { Data } from "../../src/api/resp/data.js";
 import { Random } from "../../src/base/random.js";
 import { eventually } from "../eventually.js";
 import { type RedisNode, startRedisNode } from "./redis-node.js";
@@ -82,6 +83,21 @@ describe("pipelined writes to one slot", () => {
     }
     expect(logged() - before).toBeLessThan(16 * 15);
     expect(await redis.hmget("shared", "11", "12")).toEqual(["220", null]);
+  });
+
+  it("of different connections share a step only if they have the same key", async () => {
+    const clients = Array.from({ length: 8 }, () => node.client());
+    const padding = Array.from({ length: 1200 }, (_, at) => `padding-${at}`);
+    const keyOf = (at: number) => `{apart}${at >> 2}`;
+    for (const [at, client] of clients.entries()) await client.hset(keyOf(at), ...padding);
+    const step = vi.spyOn(Data.prototype, "step");
+    for (let round = 0; round < 10; round++) {
+      await Promise.all(clients.map((client, at) => client.hincrby(keyOf(at), "n", 1)));
+    }
+    const keyCounts = step.mock.calls.map(([, , { work }]) =>
+      "commands" in work ? new Set(work.commands.map((words) => `${words[1]}`)).size : 0,
+    );
+    expect(new Set(keyCounts)).toEqual(new Set([1]));
   });
 
   it("serve a blocked client before the next command", async () => {

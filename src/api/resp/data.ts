@@ -431,7 +431,7 @@ export class Data {
     request: DataRequest,
     past: ReadYourWrites | undefined,
     respond: (executed: Executed) => void,
-    { caller, queue, started, isRepeated = false }: Routing = {},
+    { caller, queue, started, isRepeated }: Routing = {},
   ): void {
     const { cache, clock, databases } = this.options;
     const deadline = after(clock.now(), limits.defaultDeadlineMs + waitMsOf(request));

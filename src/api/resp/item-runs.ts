@@ -101,12 +101,15 @@ export class ItemRuns {
   run(command: ItemCommand, words: Args): boolean {
     const facts = this.#facts();
     const slots: Slot[] = [];
-    for (const key of keysOf(command, words)) slots.push(facts.slotOf(key));
+    const keys = keysOf(command, words);
+    for (const key of keys) slots.push(facts.slotOf(key));
     const slot = onlySlot(slots);
     this.#repeats = slot === this.#lastSlot ? this.#repeats + 1 : 0;
     this.#lastSlot = slot;
-    const joins = slot !== undefined && this.#mayJoin(command, words, slot, facts);
+    const shared = keys.length === 1 && words.length <= sharedWordsMax ? keys[0] : undefined;
+    const joins = slot !== undefined && this.#mayJoin(command, shared, slot, facts);
     if (!joins || this.#joined?.slot !== slot) this.#beginJoined();
+    if (joins) this.#parts.joins.prepare(this.#client, slot, shared);
     const far = joins || slot === undefined ? undefined : this.#slotToGather(slot, facts);
     if (far === undefined && this.#isGathered(slots)) this.beginGathered();
     if (this.#replies.isOrdered && this.#busy.holdsUpAny(slots, command.writes === true)) {
@@ -128,12 +131,13 @@ export class ItemRuns {
     return false;
   }
 
-  #mayJoin(command: ItemCommand, words: Args, slot: Slot, facts: Facts): boolean {
+  /** @param key undefined = the command may not share a step with other connections */
+  #mayJoin(command: ItemCommand, key: Uint8Array | undefined, slot: Slot, facts: Facts): boolean {
     const client = this.#client;
     if (!mayJoin(command, facts) || !this.#replies.isOrdered) return false;
     if (client.tracker !== undefined || client.isImporter) return false;
     if (this.#joined?.slot === slot) return true;
-    const isShared = words.length <= sharedWordsMax && this.#parts.joins.isContended(slot, client);
+    const isShared = key !== undefined && this.#parts.joins.isContended(slot, key, client);
     if (!isShared && !(this.#repeats > 1 && this.#replies.hasMore())) return false;
     const { direct, primaryOf } = client.services.data.options;
     // Blocked clients must be served between two commands.
@@ -152,8 +156,11 @@ export class ItemRuns {
   readonly #joinStarted = ({ slot, commands }: Member, step: JoinedStep): void => {
     this.#joined = undefined;
     const finish = (answer: StepAnswer): void => {
-      if ("kind" in answer && refusalsOfOne.has(answer.code)) this.#beginPipeline(slot, commands);
-      else {
+      if ("kind" in answer && refusalsOfOne.has(answer.code)) {
+        const [only] = commands;
+        if (only === undefined || commands.length > 1) this.#beginPipeline(slot, commands);
+        else this.#start(only.command, only.words, only.slots, only.due);
+      } else {
         let at = step.from;
         for (const { due } of commands) {
           this.#replies.complete(due, "kind" in answer ? answer : (answer.replies[at++] ?? null));

@@ -35,7 +35,7 @@ export type Attempt = BatchedCommand & {
   readonly slot: Slot;
   /** The operation label of its metrics. */
   readonly kind: DataRequest["kind"];
-  /** @param sequence of its record; `noSequence` = it has changed nothing */
+  /** @param sequence of its record; `noSequence` = it has none */
   answered(reply: Uint8Array, sequence: Sequence, shard: Shard, map: ShardMap): void;
   /** It has had no effect. */
   declined(): void;

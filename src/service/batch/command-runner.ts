@@ -26,7 +26,7 @@ export type BatchedCommand = {
 };
 
 export class CommandRunner {
-  /** The record of the last command; `noSequence` = it has changed nothing. */
+  /** The record of the last command; `noSequence` = it has none. */
   sequence: Sequence = noSequence;
   readonly batch: FastPath;
   readonly #program: BatchProgram;
@@ -59,7 +59,8 @@ export class CommandRunner {
     const encoded = reply === undefined ? undefined : this.#commit(command, reply, identity);
     if (encoded === undefined || !command.isCounted) view.uncount();
     if (encoded !== undefined) this.batch.countUnmetered();
-    this.sequence = view.change === undefined ? noSequence : this.batch.item.sequence;
+    const isLogged = view.change !== undefined || identity !== undefined;
+    this.sequence = isLogged ? this.batch.item.sequence : noSequence;
     return encoded;
   }
 

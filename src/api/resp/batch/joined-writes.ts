@@ -1,8 +1,9 @@
 // Group commit for collections: writes to one local slot share an atomic operation (step) and its
-// replication record, which are most of a small write's cost. They may come from one pipeline, or
-// from several connections in one event loop iteration. Hot path: bench:mix.
+// replication record, which are most of a small write's cost. They come from one pipeline, or
+// from connections that write the same key in one event loop iteration. Hot path: bench:mix.
 
-import { emptyBytes } from "../../../base/bytes.js";
+import { bytesEqual, emptyBytes } from "../../../base/bytes.js";
+import { hash32 } from "../../../base/hash.js";
 import type { ReplyFence } from "../../../model/data-request.js";
 import type { Slot } from "../../../model/ids.js";
 import { keysOf } from "../../../redis/commands/command.js";
@@ -37,9 +38,11 @@ export type Member = {
 
 /** The slots with the same remainder, of which one at a time has a group. */
 class Lane {
-  lastSlot = -1;
+  lastHash = -1;
   lastClient = 0;
   members: Member[] = [];
+  /** The only key of the group's commands; undefined = they have several. */
+  key: Uint8Array | undefined = undefined;
   count = 0;
   bytes = 0;
 }
@@ -48,23 +51,37 @@ export class JoinedWrites {
   readonly #lanes = Array.from({ length: laneCount }, () => new Lane());
   #isScheduled = false;
 
-  /** Notes a write. Returns whether the slot's previous one came from another connection. */
-  isContended(slot: Slot, { id }: Client): boolean {
+  /** Notes a write. Returns whether the key's previous one came from another connection. */
+  isContended(slot: Slot, key: Uint8Array, { id }: Client): boolean {
     const lane = this.#laneOf(slot);
-    const isContended = lane.lastSlot === slot && lane.lastClient !== id;
-    lane.lastSlot = slot;
+    const hash = hash32(key, 0);
+    const isContended = lane.lastHash === hash && lane.lastClient !== id;
+    lane.lastHash = hash;
     lane.lastClient = id;
     return isContended;
   }
 
-  /** The group starts when it is full, or at the end of the iteration. */
+  /**
+   * Starts the pending group unless a command may be added to it. Connections share only writes to
+   * one key: a slow command or a delete makes the whole step wait, and so it would anyway.
+   * @param key undefined = the command has several
+   */
+  prepare(client: Client, slot: Slot, key: Uint8Array | undefined): void {
+    const lane = this.#laneOf(slot);
+    const [first] = lane.members;
+    if (first !== undefined && hasTarget(first, client, slot)) {
+      if (key !== undefined && lane.key !== undefined && bytesEqual(key, lane.key)) return;
+      lane.key = undefined;
+      if (first.client === client && lane.members.length === 1) return;
+    }
+    start(lane);
+    lane.key = key;
+  }
+
+  /** Call {@link prepare} first. The group starts when it is full, or after the iteration. */
   add(member: Member, one: Pipelined): void {
     const lane = this.#laneOf(member.slot);
-    if (member.commands.push(one) === 1) {
-      const [first] = lane.members;
-      if (first !== undefined && !mayShare(first, member)) start(lane);
-      lane.members.push(member);
-    }
+    if (member.commands.push(one) === 1) lane.members.push(member);
     lane.bytes += one.due.bytes;
     if (++lane.count === joinedMax || lane.bytes > joinedBytesMax) start(lane);
     else if (!this.#isScheduled) {
@@ -88,9 +105,9 @@ export class JoinedWrites {
   }
 }
 
-function mayShare(a: Member, { slot, client }: Member): boolean {
-  const { namespace, version } = a.client;
-  return a.slot === slot && namespace === client.namespace && version === client.version;
+function hasTarget(member: Member, client: Client, slot: Slot): boolean {
+  const { namespace, version } = member.client;
+  return member.slot === slot && namespace === client.namespace && version === client.version;
 }
 
 function start(lane: Lane): void {
@@ -99,6 +116,7 @@ function start(lane: Lane): void {
   const command = first?.commands[0];
   if (first === undefined || command === undefined) return;
   lane.members = [];
+  lane.key = undefined;
   lane.count = 0;
   lane.bytes = 0;
   const { data } = first.client.services;
