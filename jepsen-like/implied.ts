@@ -1,5 +1,5 @@
-// Adds implicit operations to an exported history: changes that no client requested, but that may
-// have taken effect. With them, external checkers need no knowledge of Holdfast.
+// Adds operations to an exported history that may have happened unrequested, such as a shard that
+// restarts empty or a write that is applied twice. External checkers then need no special rules.
 
 import { utf8 } from "../src/base/bytes.js";
 import { slotOf } from "../src/model/slot.js";

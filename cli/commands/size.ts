@@ -87,6 +87,6 @@ function textOf({ itemBytes, maxBytes, regions, needsWitness }: ClusterSize): st
       ["max_bytes", `${maxBytes / mib}mb, for all namespaces together`],
       ["--shards", `${shardsFor(regions)}, so that the nodes fill evenly`],
     ]),
-    `Each node needs one core and a disk the size of its memory. Includes a spare node.${witness}`,
+    `Each node needs one core and a disk the size of its memory. One node is a spare.${witness}`,
   ].join("\n\n");
 }

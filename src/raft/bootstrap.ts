@@ -317,7 +317,7 @@ export class ClusterBootstrap {
       return `${name}, which is configured with other voters (${fresh.names.join(", ")})`;
     }
     if (fresh !== undefined && has(fresh.gone, this.#self)) {
-      return `${name}, which considers this data directory lost: start with an empty one`;
+      return `${name}, which considers this node's data directory lost: start with an empty one`;
     }
     if (word.kind === "begun" && !has(word.voters, this.#self)) {
       return `${name}, which bootstrapped without this data directory: empty its own, too`;

@@ -193,7 +193,7 @@ function lossText({ clean, lostCount, from, keptThrough, staleIn, durable }: Los
   if (staleIn !== undefined) {
     return `After a long outage, ${lostCount} items of ${staleIn.join(", ")} are stale.`;
   }
-  const whose = from?.node ?? "the former primary";
+  const whose = from === undefined ? "the former primary" : `former primary ${from.node}`;
   if (clean) return "No writes were lost: the new primary was fully in sync.";
   if (keptThrough === 0)
     return "All items were lost: no replica survived; the shard started empty.";

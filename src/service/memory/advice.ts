@@ -1,4 +1,4 @@
-// Recommends the memory transfers between namespaces that would save the most cache misses.
+// Recommends how to reallocate `max_bytes` between namespaces to avoid the most cache misses.
 
 import type { MemoryAdvice } from "../../model/statistics/memory-report.js";
 import { type MissCurve, missesPerSecondAt } from "../../model/statistics/miss-curve.js";

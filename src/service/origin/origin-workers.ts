@@ -237,7 +237,7 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
   }
 }
 
-const tooMany = "too many tasks are waiting for an origin worker";
+const tooMany = "no origin worker is available, and too many tasks are waiting for one";
 
 function noWorker(kind: OriginTask["kind"], namespace: string): CacheError {
   const text = `no origin worker that can ${kind} items of ${namespace} is connected to this node`;
