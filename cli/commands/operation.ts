@@ -150,7 +150,7 @@ async function ended(context: Context, id: number): Promise<ExitCode> {
 
 /**
  * Shows the progress of an operation until it ends.
- * @param afterwards what the command would do next; shown to users who interrupt it
+ * @param afterwards what the command would do next; shown after an interrupt or a timeout
  * @throws {CacheError} CONFLICT when it was cancelled, DEADLINE_EXCEEDED after --timeout
  */
 export async function untilEnded(
@@ -175,8 +175,7 @@ export async function untilEnded(
     }
     progress.update(Math.floor(barParts * shareOf(operation)), detailOf(operation, rate));
     if (performance.now() > deadline) {
-      const text = `operation ${id} is still running; see \`cachectl operation watch ${id}\``;
-      throw new CacheError("DEADLINE_EXCEEDED", text);
+      throw new CacheError("DEADLINE_EXCEEDED", goesOn);
     }
     await new Promise((resolve) => setTimeout(resolve, lookEveryMs));
   }

@@ -1,6 +1,6 @@
-// Selects eviction victims in a namespace. With a pooled budget they are the coldest items of all
-// the node's primaries; a shard without one evicts its own items. Selection
-// may reorder items but removes none. Hot path: bench:mix.
+// Selects eviction victims in a namespace. If the node's primaries share a memory limit, these are
+// the coldest items of all of them; otherwise each shard selects its own. Selection may
+// reorder items but removes none. Hot path: bench:mix.
 
 import type { ShardTime } from "../../model/ids.js";
 import type { RoomAccount } from "../../model/memory/room.js";

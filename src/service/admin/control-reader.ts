@@ -30,7 +30,7 @@ export function refusalAsOf(error: CacheError, { confirmed }: StateAge): CacheEr
   if (confirmed || !restsOnState.has(error.code)) return error;
   return new CacheError(
     "NO_LEADER",
-    `cannot confirm the read with a Raft leader: ${error.message}`,
+    `${error.message} (may be out of date: no Raft leader has confirmed this node's state)`,
     { cause: error },
   );
 }
