@@ -236,7 +236,7 @@ function applyGroup(state: ShardState, record: GroupRecord, context: ApplyContex
   // ⚑ step-is-remembered
   if (dedupe !== undefined) state.dedupe.record(dedupe, sequence, insync, result?.slice());
   if (record.isOwned === true && mayDefer(state, used, record, sets)) {
-    deferGroup(state, used, { record, written, ...context });
+    deferGroup(state, used, { record, written, sets, ...context });
     return;
   }
   const { asked } = state;

@@ -3,10 +3,15 @@
 // so no reader can tell the difference.
 
 import { groupSlice } from "../model/data-record.js";
+import type { NamespaceId } from "../model/ids.js";
 import type { ItemRoom } from "./item/item-room.js";
 import type { Reservations } from "./item/reservations.js";
 
+/** The most that a primary has yet to add to a namespace that rejects writes when full. */
+export type Uncounted = { readonly namespace: NamespaceId; readonly bytes: number };
+
 export type DeferredWritesParts = {
+  readonly uncounted: Uncounted | undefined;
   /** Its current reservations are those of the record. */
   readonly room: ItemRoom;
   /** Whether one of the items has tags. */
@@ -18,6 +23,7 @@ export type DeferredWritesParts = {
 
 export class DeferredWrites {
   readonly isTagged: boolean;
+  readonly uncounted: Uncounted | undefined;
   readonly #parts: DeferredWritesParts;
   readonly #reserved: Reservations;
   /** Indexes by key hash. Signed hashes are faster keys. */
@@ -27,6 +33,7 @@ export class DeferredWrites {
   /** @param pending the index of each change by `hash | 0` of its key */
   constructor(pending: Map<number, number>, parts: DeferredWritesParts) {
     this.isTagged = parts.isTagged;
+    this.uncounted = parts.uncounted;
     this.#parts = parts;
     this.#reserved = parts.room.detach();
     this.#pending = pending;

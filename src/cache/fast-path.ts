@@ -15,6 +15,7 @@ import { hasNodeRoom } from "./budget/node-room.js";
 import { nothing } from "./budget/shared-budget.js";
 import { type Handle, none } from "./eviction/item-access.js";
 import { footprintOf, plainFootprint } from "./footprint.js";
+import { awaitsDeferred } from "./large-groups.js";
 import type { Namespace } from "./namespace.js";
 import type { ShardState } from "./shard-state.js";
 import { type DraftPages, storedPages } from "./write/step-pages.js";
@@ -72,6 +73,7 @@ export function decidePlain(state: ShardState, item: PlainItem): readonly Evicti
     ? footprintOf({ key: keyLength, value: valueLength, tags, rare: false })
     : plainFootprint(keyLength + valueLength);
   if (namespace.budget.wanted !== nothing || !namespace.admits(bytes)) return undefined;
+  if (awaitsDeferred(state, namespace, bytes)) return undefined;
   const evictions =
     namespace.hasSpare(bytes) && hasNodeRoom(state, namespace, bytes)
       ? noEvictions

@@ -10,6 +10,7 @@ import {
   groupSlice,
 } from "../model/data-record.js";
 import type { Sequence, ShardTime } from "../model/ids.js";
+import { hasNodeRoom } from "./budget/node-room.js";
 import { DeferredWrites } from "./deferred-writes.js";
 import { none } from "./eviction/item-access.js";
 import { plainFootprint } from "./footprint.js";
@@ -22,6 +23,8 @@ type Group = {
   readonly record: GroupRecord;
   /** The new contents of its pages. */
   readonly written: readonly NewItem[];
+  /** Those, and the items that it writes. */
+  readonly sets: readonly NewItem[];
   readonly sequence: Sequence;
   readonly now: ShardTime;
 };
@@ -54,13 +57,31 @@ export function mayDefer(
   record: GroupRecord,
   sets: readonly NewItem[],
 ): boolean {
-  if (state.waitingItems !== undefined) return false;
-  let bytes = 0;
-  for (const { key, item } of sets) bytes += plainFootprint(key.length + item.value.length);
+  // The reserved sizes depend on whether the epoch has a code, so that must not change meanwhile.
+  if (state.waitingItems !== undefined || !state.items.hasEpochCode(state.last)) return false;
+  const bytes = bytesOf(sets);
   if (changesIn(record) <= groupSlice.items && bytes <= groupSlice.bytes) return false;
   // Deferred items are not counted yet, and eviction cannot correct an excess here.
   const isStrict = state.leads && namespace.mayRefuse;
-  return !isStrict || (namespace.config.maxItems === 0 && namespace.hasSpare(2 * bytes));
+  return !isStrict || (namespace.hasSpare(2 * bytes) && hasNodeRoom(state, namespace, bytes));
+}
+
+function bytesOf(sets: readonly NewItem[]): number {
+  let bytes = 0;
+  for (const { key, item } of sets) bytes += plainFootprint(key.length + item.value.length);
+  return bytes;
+}
+
+/** Whether a write must wait for deferred items, since together they might exceed a hard limit. */
+export function awaitsDeferred(state: ShardState, namespace: Namespace, growth: number): boolean {
+  if (state.memory.deferred.size === 0 || !namespace.mayRefuse || growth <= 0) return false;
+  let [own, all] = [0, 0];
+  for (const { uncounted } of state.memory.deferred) {
+    all += uncounted?.bytes ?? 0;
+    if (uncounted?.namespace === namespace.id) own += uncounted.bytes;
+  }
+  if (own > 0 && !namespace.hasSpare(own + growth)) return true;
+  return all > 0 && !hasNodeRoom(state, namespace, all + growth);
 }
 
 /** Call it on a complete replica, with memory reserved for the record's items. */
@@ -91,14 +112,18 @@ export function deferGroup(state: ShardState, namespace: Namespace, group: Group
   // A namespace's first page may fail, and the buffers of edited pages are about to be reused.
   for (const page of written) add(page.key, page === written[0] || isPageBuffer(page.item.value));
   for (const { key } of removed) add(key, false);
+  const releaseEpoch = state.items.holdEpochCode(sequence);
   const onDone = (): void => {
+    releaseEpoch();
     state.deferred = undefined;
     state.memory.deferred.delete(deferred);
     // Pages may have been stored after their item was removed.
     state.pages.settle(state.last);
   };
   const { room } = state.items;
-  const deferred = new DeferredWrites(pending, { room, isTagged, write, onDone });
+  const isStrict = state.leads && namespace.mayRefuse;
+  const uncounted = isStrict ? { namespace: namespace.id, bytes: bytesOf(group.sets) } : undefined;
+  const deferred = new DeferredWrites(pending, { room, uncounted, isTagged, write, onDone });
   state.deferred = deferred;
   state.memory.deferred.add(deferred);
   state.asked = false;

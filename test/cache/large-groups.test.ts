@@ -77,12 +77,24 @@ it("does not sweep an item whose new TTL is deferred", () => {
 });
 
 it("does not evict a new item because its predecessor has expired", () => {
-  const shard = shardWith({ config: { shareBytes: 400_000, config: { eviction: "none" } } });
+  const shard = shardWith({ config: { shareBytes: 400_000, config: { eviction: "lru" } } });
   run(shard, false, setAll("old", 10));
   run(shard, true, setAll("new"));
   shard.now += 5000;
   for (let at = 0; at < 1000; at++) shard.send(setRequest(`other${at}`, "v".repeat(400)));
-  expect(shard.present(names)).toHaveLength(count);
+  // The first item of a record is not deferred.
+  expect(shard.present(names.slice(1))).toHaveLength(count - 1);
+});
+
+it("admits no write that would exceed a hard limit together with deferred items", () => {
+  const shard = shardWith({ config: { shareBytes: 400_000, config: { eviction: "none" } } });
+  shard.store.countFor(true, false);
+  run(shard, true, setAll("new"));
+  expect(shard.engine.hasDeferred()).toBe(true);
+  for (let at = 0; at < 1000; at++) shard.send(setRequest(`other${at}`, "v".repeat(400)));
+  const bytes = shard.store.stats(true)[0]?.bytes;
+  expect(bytes).toBeGreaterThan(399_000);
+  expect(bytes).toBeLessThanOrEqual(400_000);
 });
 
 it("keeps the reserved memory while other items are compacted", () => {

@@ -543,6 +543,17 @@ export class ItemLayout implements SharedItems {
     };
   }
 
+  hasEpochCode(version: Sequence): boolean {
+    return this.#codeOf(version) !== uncoded;
+  }
+
+  /** Keeps the code of the version's epoch assigned until the returned function is called. */
+  holdEpochCode(version: Sequence): () => void {
+    const code = this.#codeOf(version);
+    this.#epochs.add(code);
+    return () => this.#epochs.remove(code);
+  }
+
   #codeOf(version: Sequence): number {
     return this.#epochs.codeOf(Math.floor(version / half));
   }

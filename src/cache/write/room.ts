@@ -9,6 +9,7 @@ import type { Demand, Shortage } from "../budget/demand.js";
 import { type Amount, nothing } from "../budget/shared-budget.js";
 import { type Handle, none } from "../eviction/item-access.js";
 import { footprintOf } from "../footprint.js";
+import { awaitsDeferred } from "../large-groups.js";
 import type { Namespace } from "../namespace.js";
 import type { NewItem } from "../node-memory.js";
 import type { ShardState } from "../shard-state.js";
@@ -82,6 +83,9 @@ export function roomFor(
       ? exceedsBudget(namespace, { bytes: stored, items: items.length }, demand)
       : undefined;
   if (tooMuch !== undefined) return tooMuch;
+  if (awaitsDeferred(state, namespace, growth.bytes)) {
+    return { ...refuse("OVERLOADED", "a large write is being stored, try again"), isEarly: true };
+  }
   const victims = evictionsFor(state, namespace, demand);
   if (typeof victims === "string") return refusalFor(victims, decision, growth);
   const evictions: EvictRecord[] = [];

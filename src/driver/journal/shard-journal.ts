@@ -6,6 +6,7 @@
 import { assert } from "../../base/assert.js";
 import type { DataRecord } from "../../model/data-record.js";
 import type { NamespaceId, Sequence } from "../../model/ids.js";
+import { limits } from "../../model/limits.js";
 import type { JournalMode } from "../../model/settings.js";
 import { isWithin, type Shard } from "../../model/shard-map.js";
 import type { Clock } from "../../ports/clock.js";
@@ -341,12 +342,13 @@ export class ShardJournal implements CopyJournal {
     const { header, segment, baseBytes } = writer;
     this.#reviewAtBytes = segment.bytes + slackBytes / 8;
     if (segment.bytes <= slackBytes) return;
-    // The size of the live data is not known yet.
-    if (this.#copy().store.hasDeferred) {
+    const limit = this.#limit();
+    // The live data may be larger than it seems, by one record at most.
+    if (this.#copy().store.hasDeferred && segment.bytes <= limit + 2 * limits.longStepBytesMax) {
+      this.#reviewAtBytes = segment.bytes;
       this.#watchSize(writer);
       return;
     }
-    const limit = this.#limit();
     if (!segment.hasSyncedBase) {
       // No segment can be deleted yet, so only backpressure bounds the disk use.
       // ⚑ writes-await-a-slow-base
