@@ -52,13 +52,13 @@ function leavesNothing({ loaded, ttl }: FillRequest, config: StoredConfig): bool
 
 /** The set that corresponds to a fill, without its lease. */
 function setOfFill(fill: FillRequest, config: StoredConfig): SetRequest {
-  const { loaded, lease, ...common } = fill;
+  const { loaded, lease } = fill;
   return {
     value: loaded.kind === "value" ? loaded.value : emptyBytes,
     condition: { kind: "none" },
     // ⚑ fill-is-dated
     loadStamp: lease,
-    ...common,
+    ...fill,
     kind: "set",
     ttl: loaded.kind === "value" ? fill.ttl : negativeTtl(fill.ttl, config),
     ttlJitterPct: fill.ttlJitterPct ?? Math.max(loadedJitterPct, config.ttlJitterPct),

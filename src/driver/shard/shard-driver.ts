@@ -127,19 +127,19 @@ export class ShardDriver {
     const { shard, settings, origins, loadEnds, loadWaiters: waiters, hotKeys } = options;
     const mayServe = (): boolean => this.mayServe();
     const append: ShardFastPathParts["append"] = (records, now) => this.#append(records, now);
+    // Never spread it first: V8 would give each shard's options a hidden class of their own.
     const shared = { store, replica, mayServe, append };
     this.uses = new KeyUses(hotKeys, store);
     this.#demands = new CopyDemands({ store, replica, settings, regionOf });
     this.#answers = new ShardAnswers({
-      ...shared,
       demands: this.#demands,
       hasLease: () => this.hasLease(),
       dirty: () => options.dirty(this),
+      ...shared,
     });
     this.#configs = new ConfigLog(store);
     this.#links = new LinkRecords(store);
     this.#loads = new ShardLoads({
-      ...shared,
       shard,
       settings,
       origins,
@@ -148,13 +148,12 @@ export class ShardDriver {
       read: this.#read,
       reply: (request, hit, now) => this.#replyTo(request, hit, now),
       answer: (call, reply, need) => this.#answers.read(call, reply, need),
+      ...shared,
     });
     const run = (request: DataRequest, call: ShardCall): boolean => this.execute(request, call);
     this.#waits = new ShardWaits({ store, waiters, mayServe, run });
-    this.#flushes = new ShardFlushes({ ...shared, slots: () => this.#slots() });
+    this.#flushes = new ShardFlushes({ slots: () => this.#slots(), ...shared });
     this.row = new ShardFastPath({
-      ...shared,
-      mayServe: () => this.mayServe() && this.#gate.isOpen(this.#record),
       uses: this.uses,
       sampler: hotKeys.sampler,
       answers: this.#answers,
@@ -164,6 +163,8 @@ export class ShardDriver {
       longSteps: options.longSteps,
       evict: (evictions, now) => this.#evict(evictions, now),
       appended: (records, now) => this.#appended(records, now),
+      ...shared,
+      mayServe: () => this.mayServe() && this.#gate.isOpen(this.#record),
     });
   }
 
