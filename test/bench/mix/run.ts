@@ -21,12 +21,15 @@ const [proxyOffset, peerOffset] = [50, 180];
 /** A node that shares its cores with the load must not lose its lease. */
 const leaseMs = 10_000;
 
+/** A tag invalidation writes to every shard. */
+const wide = { name: "sdk-invalidate-tag-256", shards: 256 };
+
 /** The workloads of each part. */
 const parts = {
   common: [...Object.keys(common), "bullmq-job"],
   other: Object.keys(other),
   proxy: Object.keys(forwarded),
-  sdk: Object.keys(sdkWorkloads),
+  sdk: [...Object.keys(sdkWorkloads), wide.name],
   latency: ["latency-1-node", "latency-3-nodes"],
 };
 
@@ -70,30 +73,36 @@ class Mix {
   }
 
   async run(): Promise<void> {
-    await this.#on(1, [...parts.common, ...parts.other, "latency-1-node"], async (all, cluster) => {
+    const single = [...parts.common, ...parts.other, "latency-1-node"];
+    await this.#on({ nodes: 1 }, single, async (all, cluster) => {
       await this.#commands(all, common);
       await this.#jobs(all, cluster);
       await this.#commands(all, other);
       await this.#latency(all, "latency-1-node");
     });
-    await this.#on(3, [...parts.proxy, ...parts.sdk, "latency-3-nodes"], async (all, cluster) => {
+    const clustered = [...parts.proxy, ...Object.keys(sdkWorkloads), "latency-3-nodes"];
+    await this.#on({ nodes: 3 }, clustered, async (all, cluster) => {
       await this.#commands(all, forwarded);
       await this.#latency(all, "latency-3-nodes");
       for (const [name, workload] of Object.entries(sdkWorkloads)) {
         await this.#measure(name, 1, all.slice(0, 1), () => sdkLoad(cluster.client, workload));
       }
     });
+    await this.#on({ nodes: 3, shards: wide.shards }, [wide.name], (all, { client }) => {
+      const open = () => sdkLoad(client, sdkWorkloads["sdk-invalidate-tag"]);
+      return this.#measure(wide.name, 1, all.slice(0, 1), open);
+    });
   }
 
   /** Starts the servers if a workload is wanted. Beside a cluster, each has a replica. */
   async #on(
-    nodes: number,
+    size: { readonly nodes: number; readonly shards?: number },
     names: readonly string[],
     measure: (subjects: readonly Subject[], cluster: BenchCluster) => Promise<void>,
   ): Promise<void> {
     if (!names.some((name) => this.#wanted.has(name))) return;
     const { basePort } = this.#wish;
-    await using cluster = await BenchCluster.start({ nodes, basePort, leaseMs, memory: "1gb" });
+    await using cluster = await BenchCluster.start({ ...size, basePort, leaseMs, memory: "1gb" });
     const subjects = [holdfastOf(cluster, basePort)];
     const servers: RedisProcess[] = [];
     try {
@@ -102,7 +111,7 @@ class Mix {
         const port = basePort + peerOffset + first;
         const primary = await RedisProcess.start({ program, port });
         servers.push(primary);
-        if (nodes > 1) servers.push(await primary.startReplica(port + 1));
+        if (size.nodes > 1) servers.push(await primary.startReplica(port + 1));
         const pids = servers.slice(first).map(({ pid }) => pid);
         subjects.push(subjectOf(name, port, pids));
       }
