@@ -21,7 +21,8 @@ const noPrivilege = "42501";
 function explained(error: unknown): never {
   const { code } = (error ?? {}) as { readonly code?: unknown };
   if (code !== noPrivilege) throw error;
-  const grants = "grant the worker USAGE on the schema, and SELECT, INSERT and UPDATE on its tables";
+  const grants =
+    "grant the worker USAGE on the schema, and SELECT, INSERT and UPDATE on its tables";
   const advice = `Run this SQL as a role that may, and ${grants}: ${fenceTables}`;
   const text = `the worker's role may not create the write-behind tables. ${advice}`;
   throw new Error(text.replaceAll(/\s+/g, " "), { cause: error });
