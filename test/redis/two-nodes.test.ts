@@ -20,6 +20,8 @@ it("counts copies for WAIT, and tells subscribers of both nodes", async () => {
   await Promise.all(keys.map((key) => redis.set(key, "1")));
   expect(await redis.wait(1, 0)).toBe(1);
 
+  // A change of primary may lose or repeat the events of keys that expire meanwhile.
+  await eventually(() => expect(second.running.node.servingShards()).toHaveLength(4));
   const subscriber = second.client();
   const expired: string[] = [];
   subscriber.on("message", (_channel, key) => expired.push(key));
