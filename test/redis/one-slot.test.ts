@@ -34,6 +34,13 @@ describe("a database that stays together", () => {
     }
   });
 
+  it("returns each of a few keys from RANDOMKEY", async () => {
+    const redis = door.client();
+    await redis.mset("foo", 1, "bar", 2);
+    const keys = await Promise.all(Array.from({ length: 100 }, () => redis.randomkey()));
+    expect(new Set(keys)).toEqual(new Set(["foo", "bar"]));
+  });
+
   it("shows the SDK the same keys, and takes its own", async () => {
     const redis = door.client();
     const cache = sdk.namespace("default", { codec: json() });

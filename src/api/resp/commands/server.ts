@@ -189,9 +189,11 @@ export const serverCommands = clientCommands("server", {
       serve: async (client) => {
         const { keyspace } = client.services;
         for (const cursor of [cursorAt(Math.random()), 0]) {
-          const page = await keyspace.scan(client, cursor, 1, everyKeyOf);
+          // Keys are spread unevenly, so most cursors may lead to the same first key.
+          const page = await keyspace.scan(client, cursor, 16, everyKeyOf);
           if (page instanceof CacheError) return errorOf(page);
-          if (page.keys[0] !== undefined) return page.keys[0];
+          const key = page.keys[Math.floor(Math.random() * page.keys.length)];
+          if (key !== undefined) return key;
         }
         return null;
       },
