@@ -67,7 +67,7 @@ function finish(context: Context, load: SteadyLoad): ExitCode {
   if (context.isInterrupted) context.note("cachectl: interrupted; results are partial");
   if (outcomes.lastError !== undefined) {
     context.note(
-      `cachectl: ${errors} operations failed all retries: ${outcomes.lastError.message}`,
+      `cachectl: ${errors} operations failed; last error: ${outcomes.lastError.message}`,
     );
   }
   context.emit({ operations, opsPerSecond, errors, p50Ms, p99Ms }, () =>

@@ -124,7 +124,7 @@ function reportText(reports: readonly DatabaseReport[]): string {
     ...skippedKeys.map((example) => `${namespace}: skipped ${example}`),
     ...(kept > 0 ? [`${namespace}: ${kept} existing keys kept; --replace overwrites them`] : []),
     ...(evicted > 0 ? [`${namespace}: evicted ${evicted} items; increase its max_bytes`] : []),
-    ...(missing > 0 ? [`${namespace}: ${missing} keys of the source are missing`] : []),
+    ...(missing > 0 ? [`${namespace}: ${missing} source keys are not in the cluster`] : []),
   ]);
   return [table([{ head: "DB" }, { head: "NAMESPACE" }, ...heads], rows), ...remarks].join("\n");
 }
@@ -185,7 +185,7 @@ function linesOf(status: ImportStatus): string[] {
     ...status.skippedKeys.map((example) => `skipped ${example}`),
     ...(oldClients?.length ? [`clients still on the source server: ${oldClients.join(", ")}`] : []),
     ...(status.deafness
-      ? [`no change notifications, so the cutover recopies all keys: ${status.deafness}`]
+      ? [`the cutover will recopy all keys because change tracking failed: ${status.deafness}`]
       : []),
     ...(status.trouble ? [`error: ${status.trouble}`] : []),
     ...(isReady

@@ -23,7 +23,7 @@ function staleText(namespaces: readonly string[]): string {
 
 function leftOutText(regions: readonly string[]): string {
   const names = regions.join(", ");
-  return `Not waiting for replicas in ${names}: new writes may not survive a region failure.`;
+  return `Region ${names} is out of sync: new writes may not survive a region failure.`;
 }
 
 export function addLosses(program: Command, register: RegisterVerb): void {

@@ -11,14 +11,14 @@ export function addNamespaceRecover(namespace: Command, register: RegisterVerb):
     .argument("<name>")
     .option(
       "--locks",
-      "instead, resume granting locks before those lost in a failure have expired",
+      "only resume granting locks, without waiting for locks lost in a failure to expire",
     );
   register<{ locks?: boolean }>(recover, async (context, call) => {
     const name = argument(call, 0);
     const locks = call.options.locks === true;
     const work = context.client.admin.recoverNamespace(name, { locks });
     const { id: shards, index } = await context.change(`recovering ${name}`, work);
-    const what = locks ? "lost locks" : "missing nodes";
+    const what = locks ? "lost locks to expire" : "missing nodes";
     return context.emit({ name, shards, index }, () => {
       if (shards === 0) return `${name} is not waiting for ${what}`;
       const next = locks ? "" : "; cachectl losses shows the outcome";

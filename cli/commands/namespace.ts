@@ -164,9 +164,9 @@ async function finish(
 async function effective(context: Context, name: string, change: ChangeView): Promise<void> {
   const { admin } = context.client;
   await context.during(
-    `waiting for every shard to apply version ${change.index} of ${name}`,
+    `waiting for every shard to apply change ${change.index} to namespace ${name}`,
     admin.waitEffective(name, change.index, { timeoutMs: context.waitMs }),
-    `version ${change.index} of ${name} is committed; the remaining shards will apply it shortly`,
+    `the change to namespace ${name} is committed; the remaining shards will apply it shortly`,
   );
 }
 

@@ -17,7 +17,7 @@ export function addNodeChanges(node: Command, register: RegisterVerb): void {
   register<BeginOptions>(withName(withBeginOptions(add)), async (context, call) => {
     const name = argument(call, 0);
     const { admin } = context.client;
-    const node = await context.during(`waiting for ${name}`, registered(context, name));
+    const node = await context.during(`waiting for node ${name}`, registered(context, name));
     const { reason } = call.options;
     if (node.state !== "ACTIVE") {
       const back = admin.setNodeState({ node: name, state: "ACTIVE", reason });

@@ -38,7 +38,7 @@ export async function withQueueSettings(
     return all;
   }
   context.note(
-    `warning: ${durable} is omitted, so a crash of all replicas loses jobs (${obstacle})`,
+    `warning: --queue cannot set ${durable} (${obstacle}), so a crash of all replicas loses jobs`,
   );
   return others;
 }

@@ -56,6 +56,6 @@ function run({ fromSnapshot, data, id }: Options): Recovered {
     encoding: "utf8",
   });
   if (status === 0) return JSON.parse(stdout) as Recovered;
-  const message = stderr.replace(/^holdfast: /, "").trim() || "cannot run holdfast";
+  const message = stderr.replace(/^holdfast: /, "").trim() || "holdfast --recover-from failed";
   throw status === 2 ? new UsageError(message) : new CacheError("CORRUPT", message);
 }

@@ -38,7 +38,7 @@ function addHome(region: Command, register: RegisterVerb): void {
       const there = regions.find(({ name }) => name === present)?.answering ?? [];
       if (there.length > 0 && !dryRun) {
         const still = there.length === 1 ? "still responds" : "still respond";
-        const text = `${present} is not lost: ${there.join(", ")} ${still}`;
+        const text = `Region ${present} is not lost: ${there.join(", ")} ${still}`;
         await context.confirmed(`${text}. Discard the data that exists only in ${present}?`);
       }
       settings["lost_region"] = present;

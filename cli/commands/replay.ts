@@ -91,7 +91,7 @@ function finish(context: Context, run: Replay): ExitCode {
   if (requests === 0) context.note("cachectl: the trace contains no keys");
   if (context.isInterrupted) context.note("cachectl: interrupted; results are partial");
   if (outcomes.lastError !== undefined) {
-    context.note(`cachectl: ${errors} requests failed all retries: ${outcomes.lastError.message}`);
+    context.note(`cachectl: ${errors} requests failed; last error: ${outcomes.lastError.message}`);
   }
   context.emit({ requests, hits, hitRatio, errors, longestErrorMs, p50Ms, p99Ms }, () =>
     facts([
@@ -134,9 +134,9 @@ async function prepare(context: Context, flags: Flags): Promise<void> {
     index = (await admin.flushNamespace(name, { wait: false })).index;
   }
   await context.during(
-    `waiting for every shard to apply namespace ${name}`,
+    `waiting for every shard to apply the settings of namespace ${name}`,
     admin.waitEffective(name, index, { timeoutMs: context.waitMs }),
-    `namespace ${name} exists, but no requests were sent`,
+    `namespace ${name} was set up, but the replay had not started`,
   );
 }
 

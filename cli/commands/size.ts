@@ -26,7 +26,12 @@ export function addSize(program: Command, register: RegisterVerb): void {
     .option("--in-flight <n>", "concurrent requests per client", integerOption(1, 65_536), 1)
     .option("--copies <n>", "replication factor, including the primary", integerOption(1, 9), 2)
     .option("--regions <n>", "number of regions; reads are split evenly", integerOption(1, 16), 1)
-    .option("--survive <what>", "zone or region failure", choiceOption(["zone", "region"]), "zone")
+    .option(
+      "--survive <what>",
+      "failure to survive: zone or region",
+      choiceOption(["zone", "region"]),
+      "zone",
+    )
     .option("--memory <size>", "maximum item memory per node", sizeOption, 8192 * mib);
   register<Flags>(size, async (context, { options }) => {
     check(options);

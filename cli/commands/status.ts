@@ -89,7 +89,7 @@ function homeText({ regions, nodes, shards }: ClusterStatus): [string, string][]
       : `its shards are unavailable until the region_patience timeout; ${cure}`;
   if (!isThere) return [["home", `${home}, unreachable: ${meanwhile}`]];
   const survived =
-    leftOut.length > 0 ? `node only, since ${leftOut.join(", ")} is out of sync` : survive;
+    leftOut.length > 0 ? `node only, since region ${leftOut.join(", ")} is out of sync` : survive;
   return [["home", `${home}; writes survive the loss of a ${survived}`]];
 }
 

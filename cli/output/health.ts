@@ -23,8 +23,8 @@ export function healthIn(status: ClusterStatus): ClusterHealth {
 export function doubtOf({ node, confirmed, leaderlessMs }: AsOf): string | undefined {
   if (confirmed) return undefined;
   if (leaderlessMs === 0) {
-    return `Possibly stale: the leader did not confirm in time; showing the state of ${node}.`;
+    return `Possibly stale: the leader did not confirm in time; showing node ${node}'s view.`;
   }
   const since = durationText(leaderlessMs);
-  return `Possibly stale: no leader; showing the state of ${node} from ${since} ago.`;
+  return `Possibly stale: no leader; showing node ${node}'s view from ${since} ago.`;
 }

@@ -62,7 +62,7 @@ export function gapOf(picture: SchemaSnapshot): string | undefined {
     if (part.loggedAs === null) return `${of} is not in the publication`;
     if (part.isFiltered) return `${of} is published with a row filter`;
   }
-  return isComplete ? undefined : "the publication omits some kinds of changes";
+  return isComplete ? undefined : "the publication omits INSERT, UPDATE, DELETE or TRUNCATE";
 }
 
 /** How SQL names a table. */

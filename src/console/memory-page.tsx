@@ -209,7 +209,7 @@ function Contents({ namespace: { contents } }: { readonly namespace: NamespaceMe
     <>
       <p class="quiet">
         {bytesText(live.bytes)}, estimated from {plural(sampledItems, "item")}.
-        {deadBytes > 0 && ` ${bytesText(deadBytes)} more have expired or were invalidated.`}
+        {deadBytes > 0 && ` ${bytesText(deadBytes)} more is in expired or invalidated items.`}
       </p>
       <Groups head="Keys" groups={prefixes} all={live} />
       <Groups head="Tags" groups={tags} all={live} />

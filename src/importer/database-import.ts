@@ -181,7 +181,8 @@ export class DatabaseImport {
     if (this.#isSwitched() === (turn === "switch")) return;
     const wanted = (): void => {
       this.#parts.signal.throwIfAborted();
-      if (!isWanted()) throw new Refusal("the operator's request was cancelled or expired");
+      if (!isWanted())
+        throw new Refusal("the cutover or rollback request was cancelled or expired");
     };
     const verification = await refusing(async () => {
       const prepared = await this.#prepare(isForced, wanted);

@@ -147,7 +147,7 @@ export class Relay {
     if (names.some((name) => /^holdfast\./i.test(name))) {
       throw new CacheError(
         "INVALID_ARGUMENT",
-        "tags are not available until the import has switched; see cachectl import switch",
+        "tags are not available during a live migration until the cutover (cachectl import switch)",
       );
     }
     const isPoll = commands.length === 1 && mayBlock.test(names[0] ?? "");

@@ -92,7 +92,7 @@ export class RelayedItems {
     if ("tags" in request && request.tags.length > 0) {
       throw new CacheError(
         "INVALID_ARGUMENT",
-        "tags are not available until the import has switched; see cachectl import switch",
+        "tags are not available during a live migration until the cutover (cachectl import switch)",
       );
     }
     switch (request.kind) {
@@ -176,7 +176,7 @@ export class RelayedItems {
     const { key, value, condition, loadStamp } = request;
     if (condition.kind === "source-version") {
       const text =
-        "sourceVersion is not available until the import has switched; see cachectl import switch";
+        "sourceVersion is not available until the migration's cutover (cachectl import switch)";
       throw new CacheError("INVALID_ARGUMENT", text);
     }
     const refused = { kind: "set", status: "CONDITION_NOT_MET", version: 0, ...written } as const;

@@ -66,7 +66,7 @@ async function probe(connection: Connection): Promise<number[]> {
     if (error?.startsWith("ERR")) return database <= 1 ? [0] : used;
     const denial = error ?? errorIn(size);
     if (denial !== undefined) {
-      const fix = "allow INFO, or SELECT and DBSIZE, or choose databases with --databases";
+      const fix = "grant the user INFO, or SELECT and DBSIZE, or choose databases with --databases";
       throw new Error(`its databases cannot be listed (${denial}); ${fix}`);
     }
     if (contentOf(size) !== 0) used.push(database);

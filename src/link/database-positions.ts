@@ -99,6 +99,8 @@ async function explained<T>(
   try {
     return await read(AbortSignal.timeout(queryMs));
   } catch (cause) {
-    throw new Error(`cannot read the position of ${subject}: ${databaseTrouble(cause)}`, { cause });
+    throw new Error(`cannot read the WAL position of ${subject}: ${databaseTrouble(cause)}`, {
+      cause,
+    });
   }
 }

@@ -93,7 +93,8 @@ const linkSchema = z
       if (replicas.length === 0) continue;
       const path = name === selfLink ? [] : ["targets", name];
       if (delayMs > 0) return reject(context, "cannot be combined with replicas", ...path, "delay");
-      if (database === undefined) return reject(context, "is required with replicas", "database");
+      if (database === undefined)
+        return reject(context, "is required if replicas is set", "database");
     }
     return { client: self.client, targets, database, state };
   });

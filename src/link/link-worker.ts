@@ -167,7 +167,8 @@ export class LinkWorker implements AsyncDisposable {
         if (!isFirstStart) {
           counts.gaps++;
           onWarning(`invalidations were missed; ${effect}`, { link, shard: `${shard}` });
-        } else if (!hasReportedStart) onInfo(`no saved position; ${effect}`, { link });
+        } else if (!hasReportedStart)
+          onInfo(`no saved position to resume from; ${effect}`, { link });
         hasReportedStart ||= isFirstStart;
       },
     };

@@ -82,7 +82,7 @@ export class OriginTasks {
       const item = await source.load(fromUtf8(load), signal);
       if (item === undefined || item.value.length <= limits.valueBytesMax) return resultOf(item);
       throw new RangeError(
-        `the item has ${item.value.length} bytes; the limit is ${limits.valueBytesMax}`,
+        `the loaded value has ${item.value.length} bytes; the limit is ${limits.valueBytesMax}`,
       );
     }
     if (write && source?.write !== undefined) {

@@ -92,7 +92,7 @@ const targetSchemas = {
       token: text,
       api: withDefault(url, "https://api.cloudflare.com/client/v4").refine(
         ({ authorization }) => authorization === undefined,
-        { error: "cannot have a password: Cloudflare takes its token in the same header" },
+        { error: "must not contain credentials: the token uses the Authorization header" },
       ),
       per_second: withDefault(z.coerce.number("must be a positive number").positive(), 5),
     })

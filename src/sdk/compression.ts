@@ -75,7 +75,7 @@ export function compressed<Value>(
 ): Codec<Value> {
   const { algorithm = "brotli", minBytes = usual.minBytes, maxBytes = usual.maxBytes } = options;
   if (typeof codec?.encode !== "function")
-    throw invalid("compressed needs a codec, such as json()");
+    throw invalid("compressed() needs a codec as its first argument, such as json()");
   if (!Object.hasOwn(methods, algorithm)) {
     throw invalid(`algorithm must be brotli, deflate or zstd, not ${String(algorithm)}`);
   }

@@ -87,7 +87,7 @@ export function loadStampOf({ loadStamp = 0 }: SetOptions): number {
   if (Number.isSafeInteger(loadStamp) && loadStamp >= 0) return loadStamp;
   throw new CacheError(
     "INVALID_ARGUMENT",
-    `loadStamp must come from a miss of lookup(), not ${loadStamp}`,
+    `loadStamp must be the value that lookup() returned on a miss, not ${loadStamp}`,
   );
 }
 

@@ -34,7 +34,7 @@ describe("without a majority", () => {
       "0 of 6 shards serve; 6 of 6 lack a copy; no Raft leader, so changes and failovers are " +
         "blocked; n2, n3 do not answer.",
     );
-    expect(out).toContain("showing the state of n1 from 3m ago");
+    expect(out).toContain("showing node n1's view from 3m ago");
     expect(out).toMatch(/\nn1 +ACTIVE .* 0 of 2 /);
     expect(out).toMatch(/\nn3 +unreachable +– /);
     const { json } = await cachectlJson([...at, "status"]);
@@ -55,7 +55,7 @@ describe("without a majority", () => {
     "history",
     "losses",
   ])("%s says first that it may be old, on stderr where JSON is asked for", async (line) => {
-    const doubt = /^Possibly stale: no leader; showing the state of n1 from 3m ago\.\n\n/;
+    const doubt = /^Possibly stale: no leader; showing node n1's view from 3m ago\.\n\n/;
     const people = await cachectl([...at, ...line.split(" ")]);
     expect([people.code, people.out]).toEqual([0, expect.stringMatching(doubt)]);
     const program = await cachectlJson([...at, ...line.split(" ")]);

@@ -144,7 +144,7 @@ describe("namespace", () => {
     if (durable) setTimeout(() => Object.assign(cluster.version, { clusterVersion: 4 }), 1000);
     const { out, err } = await cachectl([...at, "namespace", "create", "jobs", "--queue"]);
     expect(out).toMatch(new RegExp(`^durable +${durable}`, "m"));
-    expect(err).toContain(durable ? "--queue sets durable=true" : "durable=true is omitted");
+    expect(err).toContain(durable ? "--queue sets durable=true" : "cannot set durable=true");
   });
 
   it.each([
@@ -200,7 +200,7 @@ describe("namespace", () => {
     const args = [...at, "namespace", "create", "users", "--wait", "--timeout", "300ms"];
     const { code, err } = await cachectl(args);
     expect(code).toBe(1);
-    expect(err).toMatch(/all shards to apply version 101 of users \[DEADLINE_EXCEEDED\]/);
+    expect(err).toMatch(/shards to apply version 101 of namespace users \[DEADLINE_EXCEEDED\]/);
     expect(cluster.namespaces.has("users")).toBe(true);
   });
 

@@ -152,9 +152,7 @@ describe.skipIf(!hasRedis7())("an import that follows (needs redis-server 7 or n
       null,
       expect.closeTo(3600, -3),
     ]);
-    await expect(items.set("k", "v", { tags: ["t"] })).rejects.toThrow(
-      /until the import has switched/,
-    );
+    await expect(items.set("k", "v", { tags: ["t"] })).rejects.toThrow(/until the cutover/);
     const keys: string[] = [];
     for await (const key of items.keys({ prefix: "wa" })) keys.push(String(key));
     expect(keys).toEqual(["warm"]);

@@ -164,7 +164,10 @@ describe.skipIf(!hasRedis7())("a single import (needs redis-server 7 or newer)",
     ]);
     for (const source of [old.url, await saved(old)]) {
       const { code, out } = await run(source, "-n", "small");
-      expect([code, out]).toEqual([1, expect.stringMatching(/\d+ keys of the source are missing/)]);
+      expect([code, out]).toEqual([
+        1,
+        expect.stringMatching(/\d+ source keys are not in the cluster/),
+      ]);
     }
   });
 

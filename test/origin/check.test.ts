@@ -111,7 +111,7 @@ describe.skipIf(isMissing)("the check of an origin", () => {
       about('lacks USAGE on schema "shop"'),
       about('lacks SELECT, INSERT, UPDATE, DELETE on "shop"."carts"'),
       about('"shop"."carts" has no unique index'),
-      about("may not create the tables that write_behind requires"),
+      about("lacks privileges to create the write-behind tables"),
     ]);
     expect(await checkOrigin(given)).toEqual([]);
     expect(await server.sql("SELECT writes FROM shop.carts")).toEqual([{ writes: 0 }]);
@@ -139,7 +139,7 @@ describe.skipIf(isMissing)("the check of an origin", () => {
     const problems = async () => (await checkOrigin(given)).map(({ problem }) => problem);
     const standby = expect.stringContaining("synchronous_standby_names contains *");
     const tables = (verb: string) =>
-      `the worker's role may not ${verb} the tables that write_behind requires`;
+      `the worker's role lacks privileges to ${verb} the write-behind tables`;
     expect(await problems()).toEqual([standby, tables("create")]);
     const [, finding] = await checkOrigin(given);
     await server.sql(finding?.cure ?? "");

@@ -72,7 +72,7 @@ it("gives a service the pause that it asks for", async () => {
   gives(429, { "retry-after": "30" });
   await expect(load()).rejects.toThrow("the origin service returned HTTP 429");
   gives(200, {});
-  await expect(load()).rejects.toThrow(/sent Retry-After; (?:30|29) s remaining/);
+  await expect(load()).rejects.toThrow(/sent Retry-After; loads resume in (?:30|29) s/);
   expect(asked).toBe(1);
 });
 

@@ -186,7 +186,7 @@ describe.skipIf(isMissing)("a table", () => {
       tasks.perform({ namespace: "texts", load: bytes, deadlineMs: 60_000 } as never);
     expect(await load(new Uint8Array([0xff]))).toEqual({ notFound: true });
     expect(await load(Buffer.from("\ufffd"))).toMatchObject({ item: { tags: [] } });
-    const failure = { message: "the item has 9000000 bytes; the limit is 8388608" };
+    const failure = { message: "the loaded value has 9000000 bytes; the limit is 8388608" };
     expect(await load(Buffer.from("large"))).toMatchObject({ failure });
   });
 

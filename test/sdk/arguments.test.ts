@@ -146,10 +146,14 @@ it("refuses operators' arguments that would arrive as something else", async () 
   const calls = (): number => cluster.nodes.flatMap((node) => node.calls).length;
   const before = calls();
   const word = { shard: "three" as unknown as number };
-  await expect(admin.failover(word)).rejects.toThrow(/^shard cannot be "three"/);
-  await expect(admin.failover({} as typeof word)).rejects.toThrow(/^shard cannot be undefined/);
-  await expect(admin.splitShard({ shard: 1.5 })).rejects.toThrow(/^shard cannot be 1.5/);
-  await expect(admin.shards([2 ** 40])).rejects.toThrow(/^ids cannot be \[1099511627776\]/);
+  await expect(admin.failover(word)).rejects.toThrow(/^invalid value for shard: "three"/);
+  await expect(admin.failover({} as typeof word)).rejects.toThrow(
+    /^invalid value for shard: undefined/,
+  );
+  await expect(admin.splitShard({ shard: 1.5 })).rejects.toThrow(/^invalid value for shard: 1.5/);
+  await expect(admin.shards([2 ** 40])).rejects.toThrow(
+    /^invalid value for ids: \[1099511627776\]/,
+  );
   await expect(admin.createNamespace(half, {})).rejects.toThrow(/^name is malformed text/);
   const list = { min_in_sync: [2] as never };
   await expect(admin.createNamespace("a", list)).rejects.toThrow(/^min_in_sync must be a string/);

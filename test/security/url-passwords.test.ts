@@ -101,7 +101,9 @@ describe("a password in an HTTP URL", () => {
     const url = `http://user:kiwi@${host}/{key}`;
     const headers = { Authorization: "Bearer t" };
     expect(() => origin({ services: { shop: { url, headers } } })).toThrow(/remove one/);
-    expect(() => frontOf({ cloudflare: "z", token: "t", api: url })).toThrow(/same header/);
+    expect(() => frontOf({ cloudflare: "z", token: "t", api: url })).toThrow(
+      /Authorization header/,
+    );
     expect(() => connectByFetch({ endpoints: [url], token: "t" })).toThrow(/not both/);
   });
 });

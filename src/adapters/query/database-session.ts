@@ -167,7 +167,7 @@ export class DatabaseSession {
     this.#past.clear();
     this.#past.set(former, now);
     if (now - replacedAt > mixedMs) return;
-    const reason = "connections of the pool have different settings";
+    const reason = "pooled database connections have different session settings";
     this.#trouble = { text: reason, until: now + mixedMs };
   }
 }

@@ -193,7 +193,7 @@ export class QueryCache {
     if (bypass !== undefined) return this.warn(bypass);
     // `grace` asks for a fallback during outages, however rarely the statement hits.
     if (record.hitsRarely(begunAt) && options.grace === undefined)
-      return "its hit ratio is too low";
+      return "the query's cache hit ratio is too low";
     return this.#unkeepable.get(query.name);
   }
 

@@ -135,7 +135,7 @@ export async function analyze(
   for (const { schema, table, view } of explanation.relations ?? []) {
     const name = tableName(schema, table);
     if (view === null) continue;
-    if (board.views[name]?.version !== view.version) return `the view ${name} has just changed`;
+    if (board.views[name]?.version !== view.version) return `view ${name} was just redefined`;
     views.push(name);
   }
   const nodes = nodesOf(explanation.plan[0].Plan);

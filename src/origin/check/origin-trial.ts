@@ -251,6 +251,6 @@ export async function fenceFindings({ database, role }: TrialParts): Promise<Ori
     `GRANT SELECT, INSERT, UPDATE ON ALL TABLES IN SCHEMA holdfast ${to}`,
   ];
   const verb = row.exist ? "use" : "create";
-  const problem = `the worker's role may not ${verb} the tables that write_behind requires`;
+  const problem = `the worker's role lacks privileges to ${verb} the write-behind tables`;
   return [needed(problem, [fenceTables, ...grants].join("\n"))];
 }

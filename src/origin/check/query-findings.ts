@@ -103,7 +103,7 @@ async function publicationFindings(
     return [...first, needed(`publication ${publication} does not exist`, cure)];
   }
   if (missing.length === 0) return findings;
-  const problem = `queries that read ${list} are not cached: not in the publication`;
+  const problem = `queries that read ${list} are not cached: the publication omits these tables`;
   const cure = `ALTER PUBLICATION ${quoted(publication)} ADD TABLE ${list};`;
   return [...findings, better(problem, cure)];
 }

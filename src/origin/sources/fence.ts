@@ -23,8 +23,8 @@ function explained(error: unknown): never {
   if (code !== noPrivilege) throw error;
   const grants =
     "grant the worker USAGE on the schema, and SELECT, INSERT and UPDATE on its tables";
-  const advice = `Run this SQL as a role that may, and ${grants}: ${fenceTables}`;
-  const text = `the worker's role may not create the write-behind tables. ${advice}`;
+  const advice = `Run this SQL as a privileged role, and ${grants}: ${fenceTables}`;
+  const text = `the worker's role lacks privileges to create the write-behind tables. ${advice}`;
   throw new Error(text.replaceAll(/\s+/g, " "), { cause: error });
 }
 

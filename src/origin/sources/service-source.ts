@@ -43,7 +43,7 @@ export class ServiceSource implements Source {
     const restMs = this.#restsUntil - performance.now();
     if (restMs > 0) {
       throw new Error(
-        `the origin service sent Retry-After; ${Math.ceil(restMs / 1000)} s remaining`,
+        `the origin service sent Retry-After; loads resume in ${Math.ceil(restMs / 1000)} s`,
       );
     }
     const url = urlOf(this.#settings.url, key);

@@ -348,7 +348,7 @@ export class AdminClient {
       await this.waitEffective(name, change.index, { ...options, timeoutMs });
     } catch (error) {
       if (!(error instanceof CacheError) || error.code !== "DEADLINE_EXCEEDED") throw error;
-      const text = `timed out waiting for all shards to flush ${name}; the flush continues`;
+      const text = `timed out waiting for shards to flush namespace ${name}; the flush continues`;
       throw new CacheError("INDETERMINATE", text, { cause: error });
     }
     return change;
@@ -365,7 +365,7 @@ export class AdminClient {
    */
   async waitEffective(name: string, version: number, options: AdminOptions = {}): Promise<void> {
     checkArrival(admin.waitEffective, { name, version });
-    const late = `timed out waiting for all shards to apply version ${version} of ${name}`;
+    const late = `timed out waiting for shards to apply version ${version} of namespace ${name}`;
     try {
       await this.#calls.repeat({ options, tryMs: waitTryMs }, async (address, timeoutMs) => {
         const target = { pool: this.#parts.pool, address, timeoutMs, signal: options.signal };

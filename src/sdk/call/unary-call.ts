@@ -92,7 +92,7 @@ export function checkArrival<Request extends object>(
     // Default values are not sent. They are on the message's prototype.
     const taken = arrives.get(name) ?? Reflect.get(arriving, name);
     if (JSON.stringify(taken) === JSON.stringify(given)) continue;
-    throw new CacheError("INVALID_ARGUMENT", `${name} cannot be ${JSON.stringify(given)}`);
+    throw new CacheError("INVALID_ARGUMENT", `invalid value for ${name}: ${JSON.stringify(given)}`);
   }
 }
 

@@ -224,7 +224,7 @@ export class VerifiedPool {
     const isWanted = (one: Identity): boolean => this.#nodesAt(address).includes(one.node);
     if (isWanted(identity)) return { target };
     // An endpoint that is the node itself also serves callers for whom nothing is relayed.
-    const wrong = unsentEnding(`the address leads to ${identity.node} instead of ${node}`);
+    const wrong = unsentEnding(`the address leads to node ${identity.node} instead of ${node}`);
     const own = firstAddress([Promise.resolve(wrong), ...this.#endpointsWith(isWanted)]);
     const found = await (identity.relays ? Promise.race([own, pause(directMs)]) : own);
     if (typeof found === "string" || !identity.relays) return { target: found ?? wrong };
@@ -381,7 +381,7 @@ export class VerifiedPool {
       }
       return address;
     }
-    if (identity.clusterId === "") return unsentEnding("its node has not joined a cluster");
+    if (identity.clusterId === "") return unsentEnding("the node has not joined a cluster");
     if (!isRecent) this.#foreign.set(address, { identity, until: now() + foreignMs });
     // The cluster at the endpoints may have been recovered or recreated.
     if (this.#isEndpoint(address)) void refresh();

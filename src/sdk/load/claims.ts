@@ -195,7 +195,7 @@ export class Claims<Value> {
       const waitMs = Math.ceil(until - askedAt);
       if (waitMs <= 0 && claim.originBusy) throw busyError(settings.hardMs);
       if (waitMs <= 0) {
-        const text = `another caller's load exceeded hardTimeout (${settings.hardMs} ms)`;
+        const text = `hardTimeout (${settings.hardMs} ms) expired awaiting another caller's load`;
         throw new CacheError("DEADLINE_EXCEEDED", text);
       }
       claim = await this.ask(question, waitMs);
@@ -227,6 +227,6 @@ function isFinal(error: unknown, { strict }: { readonly strict: boolean }): bool
 
 /** The error for a caller that the origin's load limit blocked until its timeout. */
 export function busyError(hardMs: number): CacheError {
-  const text = `timed out after ${hardMs} ms waiting for the origin's load limit`;
+  const text = `timed out after ${hardMs} ms: the origin's load limit allowed no further load`;
   return new CacheError("ORIGIN_BUSY", `${text}; see origin_concurrency and origin_rate`);
 }
