@@ -282,7 +282,7 @@ function decodeSession(reader: Reader): Session {
   const session = newSession(reader.string(), reader.varint(), reader.varint());
   session.silentSince = reader.optional((from) => shardTime(from.f64()));
   if (session.silentSince !== undefined && !Number.isFinite(session.silentSince)) {
-    throw new DecodeError(`invalid shard time ${session.silentSince}`);
+    throw new DecodeError(`invalid timestamp in a deduplication record: ${session.silentSince}`);
   }
   reader.list((from) => {
     const seq = from.varint();

@@ -220,7 +220,7 @@ export class DuplicateNodeIds {
     if (holdsLease()) return;
     const { listen = node.address, address } = node;
     const here = listen === address ? address : `${address}, listening on ${listen}`;
-    onFatal(`${refusal}; exiting at ${here}: use another --id, or stop the other process`);
+    onFatal(`${refusal}; this process (${here}) exits: use another --id, or stop the other one`);
   }
 
   #now(): Instant {

@@ -82,7 +82,7 @@ export function healthOf(facts: HealthFacts): ClusterHealth {
 function recoveryProblem({ name, awaited, locksOnly }: Recovering): Problem {
   const command = `cachectl namespace recover ${name}`;
   if (locksOnly) {
-    const wait = "grants no locks until the lost ones have expired";
+    const wait = "grants no locks until those lost in a failure have expired";
     return remark(`namespace ${name} ${wait}: \`${command} --locks\` ends the wait`);
   }
   if (awaited.length === 0) return grave(`namespace ${name} is being restored from a journal`);
@@ -120,7 +120,9 @@ function copyProblems({ shards, members, copies }: HealthFacts): Problem[] {
   }
   if (copies !== undefined && copies > members.length && members.length > 0) {
     const wish = `copies=${copies} needs ${copies} nodes`;
-    problems.push(remark(`${wish}; there are ${members.length}, with one replica each`));
+    problems.push(
+      remark(`${wish}; the cluster has ${members.length}, so shards have fewer replicas`),
+    );
   }
   return problems;
 }

@@ -130,7 +130,7 @@ export class JournalDirectory implements JournalFiles {
   #demandSpace(bytes: number): void {
     const { bavail, bsize } = statfsSync(this.#directory);
     if (bavail * bsize - bytes < this.#reserveBytes) {
-      const reserve = `${Math.ceil(this.#reserveBytes / 2 ** 20)} MiB are kept for the Raft log`;
+      const reserve = `${Math.ceil(this.#reserveBytes / 2 ** 20)} MiB must stay free for Raft`;
       throw new Error(`the disk of ${this.#directory} is nearly full; ${reserve}`);
     }
     this.#uncheckedBytes = 0;

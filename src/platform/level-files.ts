@@ -167,7 +167,7 @@ function checkTable(directory: string, number: number, size: number): void {
   const file = existsSync(`${stem}.ldb`) ? `${stem}.ldb` : `${stem}.sst`;
   if (!existsSync(file)) throw damaged(`${stem}.ldb`, "it is missing");
   const bytes = new Uint8Array(readFileSync(file));
-  if (bytes.length !== size) throw damaged(file, `${bytes.length} of ${size} bytes`);
+  if (bytes.length !== size) throw damaged(file, `it has ${bytes.length} bytes, expected ${size}`);
   decoding(file, () => {
     const footer = bytes.subarray(Math.max(0, bytes.length - footerBytes));
     if (tableMagic.some((byte, i) => footer[footerBytes - 8 + i] !== byte)) {

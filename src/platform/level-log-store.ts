@@ -117,7 +117,7 @@ export async function openLogStore(directory: string): Promise<OpenLogStore> {
     const durable = mark.read();
     if (batch < durable) {
       mark.close();
-      throw corrupt(directory, `batches ${batch + 1} to ${durable}, once durable, are missing`);
+      throw corrupt(directory, `synced write batches ${batch + 1} to ${durable} are missing`);
     }
     const store = new LevelLogStore({ directory, version, database, mark, batch, stored });
     return { store, stored, storeId: id, close: () => store.close() };

@@ -140,7 +140,7 @@ export class TlsMaterial implements Disposable {
     if (loaded.flaw !== undefined && this.flaw === undefined) throw new TlsFileError(loaded.flaw);
     if (!isUsable(loaded) && isUsable(this.#loaded)) {
       const { beginsAt, expiresAt } = loaded;
-      const times = `valid from ${isoOf(beginsAt)} until ${isoOf(expiresAt)}`;
+      const times = `valid only from ${isoOf(beginsAt)} until ${isoOf(expiresAt)}`;
       throw new TlsFileError(`${this.#paths.cert} is ${times}; keeping the previous certificate`);
     }
     this.#loaded = loaded;

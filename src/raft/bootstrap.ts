@@ -320,7 +320,7 @@ export class ClusterBootstrap {
       return `${name}, which considers this node's data directory lost: start with an empty one`;
     }
     if (word.kind === "begun" && !has(word.voters, this.#self)) {
-      return `${name}, which bootstrapped without this data directory: empty its own, too`;
+      return `${name}, which bootstrapped without this data directory: empty that of ${name}, too`;
     }
     const freshMembers = this.others.flatMap(
       (other) => freshOf(this.#words.get(other))?.self ?? [],

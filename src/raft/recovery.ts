@@ -112,7 +112,7 @@ function readLog(records: StoredRecords, covered: number, lastDurable: number): 
     return refused(
       "LOG_TOO_SHORT",
       end + 1,
-      `it ends at ${end}, but was synced up to ` + `${lastDurable}`,
+      `it ends at entry ${end}, but was synced up to entry ${lastDurable}`,
     );
   }
   if (broken !== undefined && broken.index !== end + 1) return gap(end + 1, broken.index);

@@ -57,7 +57,8 @@ export function planVoters(
   if (alive.length < majority(voters.length) && !wish.force) {
     const who = alive.join(", ") || "nobody";
     return no(
-      `a quorum needs ${majority(voters.length)} of ${voters.join(", ")}; responding: ${who}`,
+      "the change would lose the quorum: " +
+        `a quorum needs ${majority(voters.length)} of ${voters.join(", ")}; responding: ${who}`,
     );
   }
   return { ok: true, voters };

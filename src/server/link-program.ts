@@ -75,7 +75,7 @@ async function work(options: LinkWorkerOptions, listen: string | undefined): Pro
 function notReady(links: readonly LinkStatus[]): string | undefined {
   const behind = links.find(({ following }) => following.shards < following.of);
   const { shards, of } = behind?.following ?? {};
-  return behind && `link ${behind.name} receives invalidations from ${shards} of ${of} shards`;
+  return behind && `link ${behind.name} receives invalidations from only ${shards} of ${of} shards`;
 }
 
 for (const stream of [process.stdout, process.stderr]) stream.on("error", () => undefined);

@@ -125,7 +125,7 @@ function wishOf(flags: Flags): ClusterWish {
   const regions = flags.has("regions") ? regionsOf(flags.get("regions") ?? "") : undefined;
   const nodes = number("nodes", regions?.length ?? 3, 1, nodesMax);
   if (regions !== undefined && regions.length !== nodes) {
-    throw new UsageError(`--regions names ${regions.length} nodes, --nodes ${nodes}`);
+    throw new UsageError(`--regions names ${regions.length} nodes, but --nodes is ${nodes}`);
   }
   return {
     nodes,

@@ -104,7 +104,7 @@ async function run(words: readonly string[]): Promise<void> {
   const running = await startNode(config, ended, () => readNodeFields(flags, process.cwd()));
   greet(config);
   if (running.node.lostVotes.includes(config.id)) {
-    const why = "--voters has another store id, or the data directory was replaced";
+    const why = "its store ID in --voters is wrong, or the data directory was replaced";
     say(`${config.id} has no vote: ${why}; see \`cachectl status\` for the fix`);
   }
   endOnSignals(running, config.stopMsMax);

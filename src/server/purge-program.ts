@@ -71,7 +71,7 @@ function notReady({ following, errors }: PurgeStatus): string | undefined {
   const [error] = errors;
   if (error !== undefined) return error.join(": ");
   const { shards, of } = following;
-  return shards < of ? `receives invalidations from ${shards} of ${of} shards` : undefined;
+  return shards < of ? `receives invalidations from only ${shards} of ${of} shards` : undefined;
 }
 
 for (const stream of [process.stdout, process.stderr]) stream.on("error", () => undefined);

@@ -203,7 +203,7 @@ export class CacheService {
     ongoing.attempt++;
     ongoing.forwarded = undefined;
     if (now >= ongoing.options.deadline) {
-      this.#refuse(ongoing, "DEADLINE_EXCEEDED", "the deadline passed");
+      this.#refuse(ongoing, "DEADLINE_EXCEEDED", "the request timed out");
       return;
     }
     // ⚑ who-left-is-not-sent-on
@@ -229,7 +229,11 @@ export class CacheService {
     }
     // ⚑ lower-epoch-refused
     if (epoch !== 0 && epoch < shard.epoch) {
-      this.#refuse(ongoing, "STALE_EPOCH", `shard ${shard.id} is at epoch ${shard.epoch}`);
+      this.#refuse(
+        ongoing,
+        "STALE_EPOCH",
+        `outdated routing: shard ${shard.id} is at epoch ${shard.epoch}`,
+      );
       return;
     }
     if (this.#readHere(ongoing, shard, now) || this.#readNearby(ongoing, shard)) return;
@@ -540,7 +544,7 @@ export class CacheService {
 
   #refuseHop(ongoing: RequestContext, shard: Shard): void {
     const owner = shard.primary?.node ?? "nobody";
-    this.#refuse(ongoing, "WRONG_OWNER", `shard ${shard.id} is served by ${owner}`);
+    this.#refuse(ongoing, "WRONG_OWNER", `wrong node: shard ${shard.id} is served by ${owner}`);
   }
 
   #refuse(ongoing: RequestContext, code: ErrorCode, message: string): void {

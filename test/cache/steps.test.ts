@@ -64,7 +64,7 @@ describe("a step", () => {
       return call;
     };
     const shard = shardWith({ steps, clusterVersion: 3 });
-    expect(shard.refusal(step("v"))).toMatch(/ITEM_TOO_LARGE.*with tags/);
+    expect(shard.refusal(step("v"))).toMatch(/ITEM_TOO_LARGE.*items' tags/);
   });
 
   it("waits until the whole cluster knows steps", () => {

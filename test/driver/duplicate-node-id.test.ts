@@ -170,8 +170,8 @@ it("ends with both addresses when another process is the node, but not while it 
   const node = nodeOne();
   node.isReceived(n2, { refusal: "duplicate node id: n1 is already running at tn2:7401" });
   expect(node.reasons).toEqual([
-    "duplicate node id: n1 is already running at tn2:7401; exiting at one:1, " +
-      "listening on 0.0.0.0:1: use another --id, or stop the other process",
+    "duplicate node id: n1 is already running at tn2:7401; this process (one:1, " +
+      "listening on 0.0.0.0:1) exits: use another --id, or stop the other one",
   ]);
   node.hasLease();
   node.isReceived(n2, { refusal: "duplicate node id: n1 is already running at tn2:7401" });

@@ -58,7 +58,7 @@ it("is healthy with fewer nodes than copies are wanted, and says so", () => {
   expect(health({ copies: 5 })).toMatchObject({
     isHealthy: true,
     isFlawless: false,
-    problems: ["copies=5 needs 5 nodes; there are 3, with one replica each"],
+    problems: ["copies=5 needs 5 nodes; the cluster has 3, so shards have fewer replicas"],
   });
 });
 

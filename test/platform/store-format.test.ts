@@ -62,7 +62,7 @@ it("still notices that durable batches are missing", async () => {
   const opened = await openLogStore(directory);
   await opened.close();
   writeFileSync(join(directory, "durable-mark", "batch"), marked);
-  await expect(openLogStore(directory)).rejects.toThrow("once durable, are missing");
+  await expect(openLogStore(directory)).rejects.toThrow(/synced write batches .* are missing/);
 });
 
 it("of a later release is refused, in words that lead nobody to delete it", async () => {

@@ -77,7 +77,7 @@ it("keeps its certificate until the clocks of all have reached a new one", async
   vi.setSystemTime(now);
   await eventually(() => expect(said("certificate reload failed")).toHaveLength(1));
   expect(String(lines.at(-1)?.fields["why"])).toMatch(
-    /is valid from .* keeping the previous certificate/,
+    /is valid only from .* keeping the previous certificate/,
   );
   expect(material.options.cert).toBe(cert);
   vi.setSystemTime(now + 3_600_000 + 11_000);

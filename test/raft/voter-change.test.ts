@@ -70,7 +70,7 @@ describe("planVoters", () => {
     cluster.pass(1000);
     expect(plan(cluster, { remove: [nodeId("n2")] })).toEqual({
       ok: false,
-      reason: "a quorum needs 2 of n1, n3; responding: n1",
+      reason: "the change would lose the quorum: a quorum needs 2 of n1, n3; responding: n1",
     });
     expect(plan(cluster, { remove: [nodeId("n2")], force: true })).toMatchObject({ ok: true });
     const replaced = plan(cluster, { add: [nodeId("n4")], remove: [nodeId("n3")] });

@@ -44,8 +44,8 @@ it("what is decided when a cluster is made stays, and a flag that comes too late
   const again = await prepared({ shards: 16, leaseMs: 500, memory: "256mb", nodes: 2 });
   const made = `is ignored: the cluster in ${data} was made with`;
   expect(again.ignored).toEqual([
-    `--shards 16 ${made} 8; a new one needs another --data`,
-    `--lease-ms 500 ${made} 2000; a new one needs another --data`,
+    `--shards 16 ${made} 8; to create a new cluster, use another --data`,
+    `--lease-ms 500 ${made} 2000; to create a new cluster, use another --data`,
   ]);
   for (const id of ["n1", "n2"]) {
     expect(again.read(id)).toMatchObject({ shards: 8, leaseMs: 2000, memory: "256mb" });

@@ -94,7 +94,7 @@ const tellings: Readonly<Record<HistoryKind, Telling>> = {
     "failure",
     ({ from, to, reason }) =>
       to === ""
-        ? `Writes survive the loss of a region again (caught up: ${from.replaceAll(",", ", ")}).`
+        ? `Writes survive the loss of a region again (now in sync: ${from.replaceAll(",", ", ")}).`
         : `In-sync writes no longer wait for ${to.replaceAll(",", ", ")}: ${reason}.`,
   ],
   leader: ["cluster", ({ to }) => `${to || "A node"} became the Raft leader.`],

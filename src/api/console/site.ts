@@ -51,7 +51,7 @@ export function connectionOf(socket: Socket): Pick<Visit, "isSecure" | "isLocal"
 export function strangerOf(visit: Visit, mustName: boolean): string | undefined {
   const { host = "", origin, "sec-fetch-site": site } = visit.headers;
   if (!visit.isSecure && !isOwnHost(host, visit)) {
-    return `unknown host "${host.slice(0, 100)}"; use a node's address or localhost`;
+    return `Host header "${host.slice(0, 100)}" is not allowed; use a node's address or localhost`;
   }
   if (origin === undefined) {
     const isOurs = site === undefined || site === "same-origin" || site === "none";

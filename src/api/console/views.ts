@@ -191,7 +191,7 @@ const durableTexts = {
 function lossText({ clean, lostCount, from, keptThrough, staleIn, durable }: LossRecord): string {
   if (durable !== undefined) return durableTexts[durable];
   if (staleIn !== undefined) {
-    return `After a long outage, ${lostCount} items of ${staleIn.join(", ")} are stale.`;
+    return `A long outage left ${lostCount} items stale in namespaces: ${staleIn.join(", ")}.`;
   }
   const whose = from === undefined ? "the former primary" : `former primary ${from.node}`;
   if (clean) return "No writes were lost: the new primary was fully in sync.";

@@ -107,7 +107,7 @@ export class NodeRelay {
     if (wanted === undefined || (call as UnaryCall).request instanceof MalformedRequest) return;
     const node = String(wanted) as NodeId;
     if (cluster !== undefined && (node !== self || cluster !== clusterId())) {
-      throw new Error(`the address of ${node} belongs to a different node or cluster`);
+      throw new Error(`the address of node ${node} belongs to a different node or cluster`);
     }
     if (node === self) return undefined;
     const address = addressOf(node);

@@ -84,7 +84,7 @@ export function roomFor(
       : undefined;
   if (tooMuch !== undefined) return tooMuch;
   if (awaitsDeferred(state, namespace, growth.bytes)) {
-    return { ...refuse("OVERLOADED", "a large write is being stored, try again"), isEarly: true };
+    return { ...refuse("OVERLOADED", "an earlier large write is pending; retry"), isEarly: true };
   }
   const victims = evictionsFor(state, namespace, demand);
   if (typeof victims === "string") return refusalFor(victims, decision, growth);

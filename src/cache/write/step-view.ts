@@ -242,7 +242,7 @@ export class StepView implements StepItems {
     }
     const bytesMax = this.mayDefer ? limits.longStepBytesMax : limits.taggedStepBytesMax;
     if (bytes <= bytesMax) return;
-    const text = `an atomic operation writes at most ${bytesMax} bytes with tags`;
+    const text = `an atomic operation writes at most ${bytesMax} bytes, including its items' tags`;
     throw new CacheError("ITEM_TOO_LARGE", text);
   }
 

@@ -35,7 +35,10 @@ export function recoverLog(options: NodeOptions): RecoveredLog {
   const recovery = recover(options.stored, { voters, learners: [] });
   if (!recovery.ok) {
     const at = recovery.index === 0 ? "" : ` at index ${recovery.index}`;
-    throw new CacheError("CORRUPT", `the log of ${self.id} is damaged${at}: ${recovery.detail}`);
+    throw new CacheError(
+      "CORRUPT",
+      `the Raft log of ${self.id} is damaged${at}: ${recovery.detail}`,
+    );
   }
   if (recovery.droppedFrom !== undefined) {
     write({ entries: [], truncateFrom: recovery.droppedFrom });

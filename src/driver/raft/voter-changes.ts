@@ -269,7 +269,10 @@ export class VoterChanges {
     // The removed node's process is ending or has ended, so it could never vote.
     const removed = wish.add.find((id) => this.#options.state().nodes.get(id)?.state === "GONE");
     if (removed !== undefined) {
-      return new CacheError("CONFLICT", `${removed} was removed from the cluster`);
+      return new CacheError(
+        "CONFLICT",
+        `cannot promote ${removed}: it was removed from the cluster`,
+      );
     }
     const plan = planVoters(status, self, wish, after(now, -silenceMs));
     if (!plan.ok) return new CacheError("CONFLICT", plan.reason);
@@ -283,7 +286,7 @@ export class VoterChanges {
       const text = `${self} is the Raft leader, and no current voter would remain`;
       return new CacheError(
         "CONFLICT",
-        `${text}; add ${wish.add.join(", ")} first, then remove it`,
+        `${text}; add ${wish.add.join(", ")} first, then remove ${self}`,
       );
     }
     this.#handOver(now, plan.voters);

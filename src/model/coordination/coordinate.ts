@@ -238,7 +238,7 @@ function keep(items: PlainItems, value: ValueOf<typeof stored>, until: number): 
   const endsEarly = share === 0 || (config.ttlMaxMs > 0 && ttl > config.ttlMaxMs + 1);
   if (endsEarly) {
     const cure = `cachectl namespace set ${name} ttl_max=none ttl_jitter_pct=0`;
-    const text = `namespace ${name} would let the ${value.kind} expire too early; run: ${cure}`;
+    const text = `namespace TTL settings let the ${value.kind} expire too early; run: ${cure}`;
     throw new CacheError("INVALID_ARGUMENT", text);
   }
   items.set(items.key, values.encode(value), { ttl: Math.min(ttl, limits.ttlMsMax), tags: [] });

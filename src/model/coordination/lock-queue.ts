@@ -165,7 +165,7 @@ function queued(
   const present = waiting.get(index);
   if (present === undefined) {
     if (waiting.length >= limits.lockWaitersMax) {
-      throw new CacheError("OVERLOADED", `the lock already has ${waiting.length} waiters`);
+      throw new CacheError("OVERLOADED", `the lock's queue is full (${waiting.length} waiters)`);
     }
     return { holder, waiting: waiting.with(waiting.length, { owner, until }), gone };
   }

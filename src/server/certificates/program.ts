@@ -92,7 +92,8 @@ export async function runCertificates(words: readonly string[]): Promise<string>
     if (problem !== undefined) throw new UsageError(problem);
     return `${await writeCertificate(folder, { kind: "user", name }, how)}\n`;
   }
-  if (!isNodeId(name)) throw new UsageError(`"${name}" is not 1-64 characters of a-z 0-9 -`);
+  if (!isNodeId(name))
+    throw new UsageError(`node ID "${name}" is not 1-64 characters of a-z 0-9 -`);
   const hosts = hostsOf(flags.get("hosts") ?? "");
   return `${await writeCertificate(folder, { kind: "node", name, hosts }, how)}\n`;
 }

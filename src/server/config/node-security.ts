@@ -49,7 +49,8 @@ export async function openTls(
   const { join, voters, founders } = config;
   const hasPeers = join !== undefined || voters.length > 1 || founders.length > 1;
   if (flaw !== undefined && hasPeers) throw new UsageError(flaw);
-  if (flaw !== undefined) parts.logger.warn("no other node can connect to this one", { flaw });
+  if (flaw !== undefined)
+    parts.logger.warn("certificate is unusable for connections between nodes", { flaw });
   material.watch(parts);
   const plainToo = config.tls.optional;
   return {

@@ -123,7 +123,7 @@ function ignoredWishes(wish: ClusterWish, made: ConfigFile): string[] {
     if (wanted === undefined || present === undefined || wanted === present) continue;
     lines.push(
       `${flag} ${wanted} is ignored: the cluster in ${wish.data} was made with ${present}; ` +
-        "a new one needs another --data",
+        "to create a new cluster, use another --data",
     );
   }
   return lines;

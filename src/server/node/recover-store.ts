@@ -29,7 +29,7 @@ export type RecoveredStore = {
  * @throws {UsageError} when there is nothing to recover, or `to` is not empty
  */
 export async function recoverStore(from: string, to: string, id: NodeId): Promise<RecoveredStore> {
-  if (!existsSync(from)) throw new UsageError(`there is no data directory or backup ${from}`);
+  if (!existsSync(from)) throw new UsageError(`there is no data directory or backup at ${from}`);
   if (existsSync(to) && readdirSync(to).length > 0) {
     throw new UsageError(`${to} is not empty: name a new data directory`);
   }

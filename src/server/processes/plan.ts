@@ -26,7 +26,7 @@ export function processesOf(text: string): number {
 export function planProcesses(given: Flags, config: NodeConfig, processes: number): Flags[] {
   const { id, memoryBytes, zone, voters, founders, join: joined } = config;
   if (zone !== id) {
-    const why = "so that replicas of a shard never share it";
+    const why = "to keep a shard's replicas on different machines";
     throw new UsageError(`--processes makes this machine a zone, ${why}; omit --zone`);
   }
   const memory = Math.floor(memoryBytes / processes);
@@ -46,7 +46,7 @@ export function planProcesses(given: Flags, config: NodeConfig, processes: numbe
     if (config.nodes === Math.max(1, first)) flags.set("nodes", `${config.nodes * processes}`);
     if (at === 0) return flags;
     const own = `${id}-${at + 1}`;
-    if (!isNodeId(own)) throw new UsageError(`"${own}" is too long for a node ID`);
+    if (!isNodeId(own)) throw new UsageError(`derived node ID "${own}" is too long; shorten --id`);
     flags.set("id", own).set("data", join(config.data, own));
     for (const name of ["listen", "advertise", "http", "redis"] as const) {
       if (config[name] !== "") flags.set(name, later(config[name], at));
@@ -68,7 +68,7 @@ function later(address: string, by: number): string {
   const colon = address.lastIndexOf(":");
   const port = Number(address.slice(colon + 1)) + by;
   if (port <= 65_535) return `${address.slice(0, colon)}:${port}`;
-  throw new UsageError(`no port is left for process ${by + 1} after ${address}`);
+  throw new UsageError(`process ${by + 1} would need a port above 65535; lower that of ${address}`);
 }
 
 /** Each node has a certificate of its own, in a file that is named after it. */

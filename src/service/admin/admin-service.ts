@@ -282,7 +282,10 @@ export class AdminService {
     const expectVersion = present.version;
     if (request.expectVersion !== 0 && request.expectVersion !== expectVersion) {
       const actual = `the settings of namespace ${name} are at version ${expectVersion}`;
-      const error = new CacheError("CONFLICT", `${actual}, not ${request.expectVersion}`);
+      const error = new CacheError(
+        "CONFLICT",
+        `${actual}, not the expected ${request.expectVersion}`,
+      );
       return { kind: "refused", error };
     }
     const { config } = parsed;
@@ -438,7 +441,7 @@ function explained(
   const most = room === 0 ? "no memory is left" : `at most max_bytes=${mibText(room)} fits`;
   const asked = `max_bytes=${mibText(config.maxBytes)} of ${name}`;
   const why = "does not fit into the memory that the other namespaces leave";
-  return `${asked} ${why}: ${most}, since ${copies}`;
+  return `${asked} ${why}: ${most} (${copies})`;
 }
 
 /** The state and result that a command would produce as the next entry, or its refusal. */

@@ -172,7 +172,7 @@ export class ClusterAdmin {
     }
     const next = upgrade.next();
     if (next === undefined) {
-      const newest = `version ${state.clusterVersion} is the newest that ${self} supports`;
+      const newest = `cluster version ${state.clusterVersion} is the newest that ${self} supports`;
       respond(refusedChange("CONFLICT", newest));
       return;
     }

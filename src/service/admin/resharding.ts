@@ -298,7 +298,7 @@ function boundaryOf(shard: Shard, other: Shard, { shards }: ControlState): Slot 
 function planOf(state: ControlState, onto: string): readonly PlannedMove[] {
   const only = onto === "" ? undefined : nodeOf(state, onto);
   if (only !== undefined && only.state !== "ACTIVE") {
-    throw new CacheError("CONFLICT", `${only.id} is ${only.state}; it must be ACTIVE`);
+    throw new CacheError("CONFLICT", `target node ${only.id} is ${only.state}; it must be ACTIVE`);
   }
   return planRebalance(state, only?.id).slice(0, limits.movesPerRebalanceMax);
 }

@@ -285,7 +285,7 @@ function receiptOf(
 /** The part, with an error if nodes or near caches did not confirm. */
 function unlessMissing(part: ReceiptPart, missing: readonly string[] = []): ReceiptPart {
   if (part.error !== undefined || missing.length === 0) return part;
-  const text = `${missing.join(", ")} did not confirm`;
+  const text = `${missing.join(", ")} did not confirm the invalidation`;
   return { ...part, missing, error: new CacheError("INDETERMINATE", text) };
 }
 

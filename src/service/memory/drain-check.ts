@@ -89,7 +89,7 @@ function refusalOf(
     const hosts = memory.filter((bytes) => bytes >= largest).length;
     if (usable >= withReserve(total, site.copies) && hosts >= site.copies) continue;
     const size = `${Math.round(total / 2 ** 20)}mb`;
-    const need = `${site.copies} replicas of ${size} that cannot be evicted`;
+    const need = `${site.copies} replicas of the ${size} of unevictable data`;
     const advice = "add a node first, or delete data";
     return new CacheError(
       "BUDGET_EXCEEDED",

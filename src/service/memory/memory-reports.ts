@@ -179,7 +179,7 @@ function refusalOf(question: MemoryQuestion, state: ControlState): CacheError | 
     return new CacheError("INVALID_ARGUMENT", "filtering by key prefix requires a namespace");
   }
   if (prefix.length <= limits.sampledKeyBytesMax / 2) return undefined;
-  const text = `a prefix has at most ${limits.sampledKeyBytesMax / 2} bytes, not ${prefix.length}`;
+  const text = `key prefix has ${prefix.length} bytes; limit: ${limits.sampledKeyBytesMax / 2}`;
   return new CacheError("INVALID_ARGUMENT", text);
 }
 

@@ -110,5 +110,5 @@ function refusal(why: string): CacheError {
 
 function unread(namespace: string): CacheError {
   const text = "the write needs the current value, and no worker has loaded it from the origin";
-  return new CacheError("ORIGIN_BUSY", `${text} of ${namespace} yet`);
+  return new CacheError("ORIGIN_BUSY", `${text} yet (namespace ${namespace})`);
 }
