@@ -39,7 +39,7 @@ async function create(name: string, config: Record<string, string>) {
 it("says of an empty cluster that it knows too little, and refuses what makes no sense", async () => {
   expect((await memory()).out).toMatch(/^NAMESPACE.*\ndefault +0 .*Too few reads/s);
   expect((await memory("-n", "nowhere")).err).toContain('namespace "nowhere" does not exist');
-  expect((await memory("--prefix", "x".repeat(200))).err).toContain("at most 128 bytes");
+  expect((await memory("--prefix", "x".repeat(200))).err).toContain("200 bytes; limit: 128");
   expect((await memory("move", "--size=200", "--from=a", "--to=b")).err).toContain("got 200 bytes");
 });
 
