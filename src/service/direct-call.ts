@@ -1,5 +1,5 @@
-// Starts a request on a local primary without routing state, which most requests never need. One
-// that does not succeed at once is passed to the cache service together with its call, so waiting,
+// Starts a request on a local primary without routing state, which most requests never need. If
+// it does not succeed at once, the cache service takes over the running attempt, so waiting,
 // retries and errors are handled in one place. Hot path: bench:mix.
 
 import type { Instant } from "../base/time.js";
