@@ -1,4 +1,6 @@
 // The findings of `holdfast origin check` about a database; its SQL mends them.
+import { once } from "node:events";
+import { type AddressInfo, createServer } from "node:net";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { checkOrigin } from "../../src/origin/origin-check.js";
 import { eventually } from "../eventually.js";
@@ -9,13 +11,17 @@ if (isMissing) process.stderr.write(`skipped: checks of origins; ${noPostgres}\n
 
 describe.skipIf(isMissing)("the check of an origin", () => {
   let postgres: OwnPostgres;
+  // The default port may belong to a developer's cluster.
+  const noCache = createServer((socket) => socket.destroy());
+  afterAll(() => void noCache.close());
   beforeAll(async () => {
+    await once(noCache.listen(0, "127.0.0.1"), "listening");
     postgres = await OwnPostgres.start({ wal_level: "replica", max_slot_wal_keep_size: "-1" });
   });
   afterAll(() => postgres?.[Symbol.asyncDispose]());
 
   const options = () => ({
-    cache: "127.0.0.1:7401",
+    cache: `127.0.0.1:${(noCache.address() as AddressInfo).port}`,
     postgres: postgres.url,
     tables: {
       users: { namespace: "users", key: "{id}", tags: ["org:{org_id}"] },
