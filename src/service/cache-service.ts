@@ -267,7 +267,9 @@ export class CacheService {
     ongoing.hasAskedNearby = true;
     this.#nearby.ask(to, request, options.deadline, (reply) => {
       if (attempt !== ongoing.attempt || ongoing.done) return;
-      if (reply !== undefined) this.#finish(ongoing, { ok: true, reply });
+      // The neighbour may have a newer map than this node and the caller.
+      const isAsAsked = options.epoch === 0 || options.epoch === reply?.fence.epoch;
+      if (reply !== undefined && isAsAsked) this.#finish(ongoing, { ok: true, reply });
       else this.#dispatch(ongoing, this.#node.clock.now());
     });
     return true;
