@@ -119,6 +119,14 @@ export const redisMutants: readonly Mutant[] = [
     seedsMax: 3,
   },
   {
+    name: "empty-step-is-async",
+    rule: "§16 the recorded result of an `insync` step survives a failover, even without changes",
+    at: "empty-step-follows-write-concern",
+    change: valued("needsCopies"),
+    scenarios: ["step-without-effect-is-replicated"],
+    seedsMax: 3,
+  },
+  {
     name: "batch-without-identities",
     rule: "§16 a repeated batch takes effect once",
     at: "batch-has-identities",

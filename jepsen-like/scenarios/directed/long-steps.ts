@@ -5,6 +5,7 @@ import { utf8 } from "../../../src/base/bytes.js";
 import { after } from "../../../src/base/time.js";
 import { groupSlice } from "../../../src/model/data-record.js";
 import type { DataRequest } from "../../../src/model/data-request.js";
+import { clientId } from "../../../src/model/ids.js";
 import { limits } from "../../../src/model/limits.js";
 import { slotOf } from "../../../src/model/slot.js";
 import { RequestQueue } from "../../../src/service/request-context.js";
@@ -12,7 +13,7 @@ import { repliesText } from "../../world/sim/redis-requests.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import { simSlice } from "../../world/sim/sim-step-runner.js";
 import type { Directed } from "./directed.js";
-import { call, castOf, settle, successor } from "./parts.js";
+import { call, castOf, recordsOf, settle, successor } from "./parts.js";
 import type { Stage } from "./stage.js";
 import { pairIn, run, step } from "./steps.js";
 
@@ -238,7 +239,33 @@ const replyLost: Directed = {
   },
 };
 
+const withoutEffect: Directed = {
+  name: "step-without-effect-is-replicated",
+  rule: "§16 the recorded result of an `insync` step survives a failover, even without changes",
+  script(stage) {
+    const { shard, primary, backups } = castOf(stage);
+    const [key] = pairIn(stage, shard);
+    settle(stage);
+    const identity = { clientId: clientId("worker"), requestSeq: 1, ackedUpTo: 0 };
+    const pop = { ...step(`BLPOP ${key} 0`), waitMs: 0, identity };
+    const lost = backups.map((to) =>
+      stage.drop({ from: primary, to, replication: recordsOf(shard) }),
+    );
+    const popped = start(stage, primary, [pop]);
+    stage.runFor(50);
+    for (const rule of lost) rule.release();
+    popped();
+    stage.kill(primary);
+    stage.eventually("a failover", () => backups.some((node) => stage.serves(node, shard)));
+    run(stage, backups[0], `RPUSH ${key} 1`);
+    start(stage, backups[0], [pop])();
+    const length = run(stage, backups[0], `LLEN ${key}`);
+    stage.demand(length === "1", "I16", `a delayed duplicate has left ${length} of 1 elements`);
+  },
+};
+
 export const longStepScenarios: readonly Directed[] = [
+  withoutEffect,
   validated,
   contended,
   expiring,

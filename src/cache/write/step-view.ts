@@ -168,6 +168,8 @@ export class StepView implements StepItems {
   }
 
   wait(wait: StepWait): void {
+    // A request that may not wait has its final result, which a duplicate must get too.
+    if (!this.#request.waitMs && !this.hasWaited) return;
     this.awaits = { ...wait, keys: wait.keys.map(withAlias) };
   }
 

@@ -46,8 +46,8 @@ export function decideStep(
 
 /** Turns the drafts of a finished step into its record. @throws {CacheError} if it is too large */
 function commit(decision: Decision, view: StepView, result: Uint8Array): Evaluation {
-  const insync = view.needsCopies();
-  const changes = view.changes(insync);
+  const needsCopies = view.needsCopies();
+  const changes = view.changes(needsCopies);
   const dedupe = decision.dedupe(done);
   const { reveals, awaits } = view;
   // A result without effect is recorded too if the request may be retried.
@@ -65,6 +65,9 @@ function commit(decision: Decision, view: StepView, result: Uint8Array): Evaluat
       awaits,
     };
   }
+  // If a failover lost a result without effect, a delayed duplicate could still take effect.
+  // ⚑ empty-step-follows-write-concern
+  const insync = changes.length === 0 ? decision.isInsync(false) : needsCopies;
   const { namespace, last } = decision;
   const pages: PageChange[] = [];
   const newPages: NewItem[] = [];
