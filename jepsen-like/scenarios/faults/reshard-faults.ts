@@ -131,8 +131,14 @@ function takeBack(
   // A process that stands still handles the request only when it continues.
   const isHeld = [...cluster.nodes.values()].some(({ running }) => running?.process.paused);
   const last = isHeld ? cluster.now + 2 * patienceMs : until;
-  if (!isDraining && cluster.now >= last) return;
+  if (!isDraining && cluster.now >= last && isLogSettled(cluster)) return;
   cluster.scheduler.after(retryMs, () => takeBack(cluster, random, node, last));
+}
+
+/** Until the Raft log is settled, a request can still commit, however long ago it timed out. */
+function isLogSettled(cluster: SimCluster): boolean {
+  const status = cluster.leader()?.running?.driver.raftStatus();
+  return status?.lastIndex === cluster.control.newest.appliedIndex;
 }
 
 /**
@@ -159,7 +165,7 @@ export function removeNode(context: FaultContext, node: SimNode): Begun {
   cluster.scheduler.after(retryMs, strikeOff);
   const bringBack = (until: number): void => {
     if (record()?.state === "GONE") node.boot();
-    else if (cluster.now >= until) return;
+    else if (cluster.now >= until && isLogSettled(cluster)) return;
     const isHeld = [...cluster.nodes.values()].some(({ running }) => running?.process.paused);
     const last = isHeld ? cluster.now + 2 * patienceMs : until;
     cluster.scheduler.after(retryMs, () => bringBack(last));
