@@ -119,6 +119,14 @@ export const redisMutants: readonly Mutant[] = [
     seedsMax: 3,
   },
   {
+    name: "timeout-is-not-recorded",
+    rule: "§16 a duplicate of a blocking step that has timed out consumes nothing",
+    at: "timeout-is-recorded",
+    change: valued("!this.#request.waitMs && !this.hasWaited"),
+    scenarios: ["timed-out-pop-is-replicated"],
+    seedsMax: 3,
+  },
+  {
     name: "empty-step-is-async",
     rule: "§16 the recorded result of an `insync` step survives a failover, even without changes",
     at: "empty-step-follows-write-concern",

@@ -239,15 +239,15 @@ const replyLost: Directed = {
   },
 };
 
-const withoutEffect: Directed = {
-  name: "step-without-effect-is-replicated",
+const withoutEffect = (name: string, waitMs: number): Directed => ({
+  name,
   rule: "§16 the recorded result of an `insync` step survives a failover, even without changes",
   script(stage) {
     const { shard, primary, backups } = castOf(stage);
     const [key] = pairIn(stage, shard);
     settle(stage);
     const identity = { clientId: clientId("worker"), requestSeq: 1, ackedUpTo: 0 };
-    const pop = { ...step(`BLPOP ${key} 0`), waitMs: 0, identity };
+    const pop = { ...step(`BLPOP ${key} 0`), waitMs, identity };
     const lost = backups.map((to) =>
       stage.drop({ from: primary, to, replication: recordsOf(shard) }),
     );
@@ -262,10 +262,11 @@ const withoutEffect: Directed = {
     const length = run(stage, backups[0], `LLEN ${key}`);
     stage.demand(length === "1", "I16", `a delayed duplicate has left ${length} of 1 elements`);
   },
-};
+});
 
 export const longStepScenarios: readonly Directed[] = [
-  withoutEffect,
+  withoutEffect("step-without-effect-is-replicated", 0),
+  withoutEffect("timed-out-pop-is-replicated", 20),
   validated,
   contended,
   expiring,

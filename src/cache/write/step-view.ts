@@ -168,8 +168,9 @@ export class StepView implements StepItems {
   }
 
   wait(wait: StepWait): void {
-    // A request that may not wait has its final result, which a duplicate must get too.
-    if (!this.#request.waitMs && !this.hasWaited) return;
+    // A request that may wait no longer has its final result, which a duplicate must get too.
+    // ⚑ timeout-is-recorded
+    if (!this.#request.waitMs) return;
     this.awaits = { ...wait, keys: wait.keys.map(withAlias) };
   }
 
