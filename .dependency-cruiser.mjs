@@ -40,6 +40,8 @@ const worldly = {
     "src/gen",
   ],
   "src/api": [
+    // CLIENT TRACKING follows invalidations as a near cache does.
+    "src/sdk/near/(?:invalidation-follower|near-stream|near-table|shard-positions)",
     "src/cache/footprint",
     "src/redis",
     "src/service",

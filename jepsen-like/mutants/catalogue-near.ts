@@ -5,6 +5,38 @@ import type { Mutant } from "./mutant.js";
 
 export const nearMutants: readonly Mutant[] = [
   {
+    name: "tracking-ignores-gap",
+    rule: "ADR 14 a gap invalidates the tracked keys of its slots",
+    at: "tracking-reports-gap",
+    change: alwaysFalse,
+    scenarios: ["tracking-resharding"],
+    seedsMax: 3,
+  },
+  {
+    name: "tracking-ignores-silence",
+    rule: "ADR 14 tracked keys are invalidated when their primary is silent",
+    at: "tracking-reports-silence",
+    change: alwaysFalse,
+    scenarios: ["tracking-deposed-primary"],
+    seedsMax: 3,
+  },
+  {
+    name: "poll-proves-omitted-shard",
+    rule: "ADR 14 a poll proves nothing about a shard that it omits",
+    at: "omitted-shard-has-ended",
+    change: dropped,
+    scenarios: ["tracking-deposed-primary"],
+    seedsMax: 3,
+  },
+  {
+    name: "long-poll-ignores-change",
+    rule: "ADR 14 a long poll returns at the first change",
+    at: "change-ends-long-poll",
+    change: alwaysFalse,
+    scenarios: ["tracking-latency"],
+    seedsMax: 3,
+  },
+  {
     name: "proof-without-lease",
     rule: "ADR 14 only a primary with a lease proves that nothing was missed",
     at: "proof-needs-lease",

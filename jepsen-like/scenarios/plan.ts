@@ -35,6 +35,8 @@ export type Plan = {
   readonly watchers?: number;
   /** Clients with near caches; none when absent. */
   readonly nearCaches?: number;
+  /** Whether the first node follows all changes, as for CLIENT TRACKING. */
+  readonly hasTracker?: boolean;
   /** Callers of getOrLoad; none when absent. */
   readonly loaders?: number;
   /** Clients of the Redis workload, in clusters that begin with this release; none when absent. */
@@ -92,6 +94,7 @@ export function planOf(seed: number, overrides: PlanOverrides = {}): Plan {
     operators: random.pick([0, 0, 0, 1, 2]),
     watchers: random.pick([0, 0, 1, 2]),
     nearCaches: random.pick([0, 0, 1, 2]),
+    hasTracker: seed % 4 === 0,
     loaders: random.pick([0, 0, 2, 3]),
     redisClients: new Random(seed ^ 0x7ed15).pick([0, 0, 2, 3]),
   };

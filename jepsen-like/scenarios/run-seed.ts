@@ -18,6 +18,7 @@ import { loadedNamespace } from "../load-history.js";
 import type { Recording } from "../world/sim/recording.js";
 import type { Intent } from "../world/sim/sim-client.js";
 import { SimCluster } from "../world/sim/sim-cluster.js";
+import { SimTracker } from "../world/sim/sim-tracker.js";
 import { availabilityOf, type FaultSpan, type SeedAvailability } from "./availability.js";
 import { type Coverage, coverageOf } from "./coverage.js";
 import { DurableLoad, durableNamespace, isHazardous } from "./durable-workload.js";
@@ -138,6 +139,8 @@ class Run {
     if (this.#redis !== undefined) this.#awaitVersion(redisVersionNeeded);
     this.#startDurable();
     this.#load.start();
+    const [first] = cluster.nodes.values();
+    const tracker = this.#plan.hasTracker && first ? new SimTracker(cluster, first) : undefined;
     this.#memory?.start();
     this.#redis?.start(this.#plan.redisClients ?? 0, this.#plan.thinkMsMax + 300);
     this.#planFaults();
@@ -155,6 +158,8 @@ class Run {
     });
     const limitMs = this.#plan.knobs.regions === undefined ? healMsMax : regionsHealMsMax;
     this.#until("heal", limitMs, () => missingForLiveness(cluster));
+    if (tracker !== undefined) this.#until("tracking", limitMs, () => tracker.uncovered());
+    tracker?.stop();
     this.#memory?.check();
     this.#freshWrites();
     this.#finalReads();

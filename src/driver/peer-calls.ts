@@ -72,6 +72,7 @@ const methods = [
   "shard-usage",
   "invalidate-4",
   "data-commands",
+  "invalidation-long-poll",
 ] as const;
 export type CallMethod = (typeof methods)[number];
 

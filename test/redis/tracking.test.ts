@@ -2,6 +2,7 @@
 import { connect } from "node:net";
 import type { Redis } from "ioredis";
 import { afterAll, beforeAll, beforeEach, expect, it } from "vitest";
+import { connect as connectSdk } from "../../src/sdk/index.js";
 import { eventually } from "../eventually.js";
 import { type RedisNode, startRedisNode } from "./redis-node.js";
 
@@ -137,4 +138,21 @@ it("tells a client of its own change before it answers", async () => {
     expect(text.search(end)).toBeGreaterThan(text.indexOf(news));
   }
   socket.destroy();
+});
+
+it.each(["true", "false"])("reports writes and deletion with near_allowed=%s", async (allowed) => {
+  await using client = await connectSdk({ endpoints: [door.endpoint] });
+  const config = { redis_db: "5", near_allowed: allowed, max_bytes: "1mb" };
+  const { index } = await client.admin.createNamespace("tracked", config);
+  await client.admin.waitEffective("tracked", index, { timeoutMs: 20_000 });
+  const writer = door.client({ db: 5 });
+  await writer.set("k", "1");
+  await redis.select(5);
+  await track();
+  await redis.get("k");
+  await writer.set("k", "2");
+  await eventually(() => expect(heard).toEqual(["k"]));
+  await redis.get("k");
+  await client.admin.deleteNamespace("tracked");
+  await eventually(() => expect(heard.length).toBeGreaterThan(1));
 });

@@ -48,6 +48,7 @@ import { serviceScenarios } from "./service-requests.js";
 import { splitScenarios } from "./splits.js";
 import { stepScenarios } from "./steps.js";
 import { tagScenarios } from "./tags.js";
+import { trackingScenarios } from "./tracking.js";
 import { upgradeScenarios } from "./upgrades.js";
 import { voterCareScenarios } from "./voter-care.js";
 import { whatFailsScenarios } from "./what-fails.js";
@@ -99,6 +100,7 @@ export const directedScenarios: readonly Directed[] = [
   ...whatFailsScenarios,
   ...stepScenarios,
   ...longStepScenarios,
+  ...trackingScenarios,
   ...batchedCommandScenarios,
   ...redisScenarios,
   ...coordinationScenarios,

@@ -10,7 +10,6 @@ import { epoch, type Sequence, sequence, shardId } from "../../../src/model/ids.
 import { settingsForLease } from "../../../src/model/settings.js";
 import { followersOf } from "../../../src/model/shard-map.js";
 import { AutoSplit } from "../../../src/service/admin/auto-split.js";
-import { newsSince } from "../../../src/service/invalidation/news-since.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import { SimWatcher } from "../../world/sim/sim-watcher.js";
 import type { Directed } from "./directed.js";
@@ -329,7 +328,7 @@ const idReturns: Directed = {
       stage.until("a primary", () => stage.serves(stage.primary(id), id));
       // A near cache that had never heard of the id may have values of its slots, too.
       const position = { shard: shardId(id), epoch: epoch(0), sequence: sequence(0) };
-      const [news] = process.observe(() => newsSince(invalidation.subscriptions, [position]));
+      const [news] = process.observe(() => invalidation.polls.read([position]));
       stage.demand(news?.gap === true, "I23", `values of shard ${id} count on after a merge`);
     }
   },

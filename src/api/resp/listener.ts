@@ -51,10 +51,10 @@ import type { MaybeAsync } from "./maybe-async.js";
 import { NamespaceFacts } from "./namespace-facts.js";
 import { awaitedKeys, NodeInfo } from "./node-info.js";
 import { type PeerRequest, Peers, type Published } from "./peers.js";
-import { ChangeFeed } from "./push/change-feed.js";
 import { Notifications } from "./push/notifications.js";
 import { PubSub } from "./push/pubsub.js";
 import { Tracking } from "./push/tracking.js";
+import { TrackingFeed } from "./push/tracking-feed.js";
 import { Rejections } from "./rejections.js";
 import { ScriptStore } from "./script-store.js";
 import { liveSettings, Settings } from "./settings.js";
@@ -65,7 +65,7 @@ export type RedisListenerOptions = {
   readonly cache: ClientCache;
   readonly plain: FastPath;
   readonly batched: BatchedCommands;
-  readonly invalidations: Pick<InvalidationService, "invalidate" | "subscriptions">;
+  readonly invalidations: Pick<InvalidationService, "invalidate" | "polls">;
   readonly keys: Pick<KeyScan, "scan">;
   readonly imports: ImportGate;
   readonly slots: OneSlots;
@@ -292,11 +292,8 @@ export class RedisListener {
       if (shard?.primary?.node === self) return node.shard(shard.id)?.mayServe() === true;
       return shard?.primary !== undefined;
     };
-    const { subscriptions } = invalidations;
-    const tracking = new Tracking(
-      { map, slots },
-      (hearing) => new ChangeFeed({ ...shared, subscriptions, ...hearing }),
-    );
+    const source = { map, clock, timers: node.options.ports.timers, polls: invalidations.polls };
+    const tracking = new Tracking(slots, (consumer) => new TrackingFeed(source, consumer));
     const pubsub = new PubSub(peers, (name, namespace) => {
       const user = userIn(node.state.users, name);
       return (

@@ -1,12 +1,11 @@
 // Keeps a subscription to every shard at its primary, across failovers, moves and broken streams.
-// The near cache, the CDN purger and the link worker consume its events.
+// The near cache, the CDN purger, the link worker and CLIENT TRACKING consume its events.
 
 import type { cache } from "../../gen/messages.js";
 import type { ShardId } from "../../model/ids.js";
-import type { Router } from "../map/router.js";
 import type { ShardView } from "../map/shard-view.js";
 import type { NearShard } from "./near-shard.js";
-import { NearStream, type NearStreamParts } from "./near-stream.js";
+import { NearStream, type NearStreamParts, type StreamResponse } from "./near-stream.js";
 
 /** A connection to one node's InvalidationService. */
 export type NearConnection = {
@@ -18,30 +17,35 @@ export type NearConnection = {
 export type NearConnect = (
   address: string,
   hear: {
-    readonly message: (response: cache.v1.SubscribeResponse) => void;
+    readonly message: (response: StreamResponse) => void;
     readonly ended: () => void;
   },
 ) => NearConnection;
 
-export type FollowerParts = Omit<NearStreamParts, "send" | "now"> & {
-  readonly router: Pick<Router, "map" | "primaryAddress">;
+export type FollowedShard = Pick<ShardView, "id" | "slots">;
+
+export type FollowerParts<View = ShardView> = Omit<NearStreamParts, "send" | "now"> & {
+  readonly router: {
+    readonly map: { readonly clusterId: string; readonly shards: readonly View[] };
+    primaryAddress(shard: View): string | undefined;
+  };
   readonly connect: NearConnect;
   /** Whether to follow a shard. Default: all are followed. */
-  readonly follows?: (shard: ShardView) => boolean;
+  readonly follows?: (shard: View) => boolean;
   /** Monotonic milliseconds. The start of the event-loop turn is precise enough. */
   readonly now: () => number;
   /** The delay before a node whose stream has ended is tried again. */
   readonly reconnectMs: number;
 };
 
-export class InvalidationFollower {
-  readonly #parts: FollowerParts;
+export class InvalidationFollower<View extends FollowedShard = ShardView> {
+  readonly #parts: FollowerParts<View>;
   readonly #streams = new Map<string, { stream: NearStream; connection: NearConnection }>();
   readonly #reconnectAt = new Map<string, number>();
   #clusterId = "";
   #closed = false;
 
-  constructor(parts: FollowerParts) {
+  constructor(parts: FollowerParts<View>) {
     this.#parts = parts;
   }
 
@@ -76,7 +80,7 @@ export class InvalidationFollower {
     if (follows !== undefined) this.#closeIdle();
   }
 
-  #leave({ id, slots }: ShardView): void {
+  #leave({ id, slots }: View): void {
     if (this.#streams.size === 0) return;
     const shard = this.#parts.consumer.shard(id, slots);
     for (const { stream } of this.#streams.values()) stream.leave(shard);

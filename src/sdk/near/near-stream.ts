@@ -12,6 +12,24 @@ type InvalidationConsumer = Pick<NearTable, "shard" | "apply" | "forgetAll"> & {
   readonly flushed?: () => Promise<unknown>;
 };
 
+type StreamEvent = Pick<
+  cache.v1.ShardNews.Event,
+  "namespace" | "key" | "tag" | "lostAfter" | "sequence" | "soft"
+>;
+
+export type StreamNews = Pick<
+  cache.v1.ShardNews,
+  "shard" | "epoch" | "sequence" | "gap" | "ended"
+> & {
+  readonly slots?: cache.v1.SlotRange.$Properties | null | undefined;
+  readonly events: readonly StreamEvent[];
+};
+
+/** The fields of a SubscribeResponse. */
+export type StreamResponse = Pick<cache.v1.SubscribeResponse, "following" | "answers" | "mark"> & {
+  readonly shards: readonly StreamNews[];
+};
+
 export type NearStreamParts = {
   readonly consumer: InvalidationConsumer;
   readonly send: (request: cache.v1.SubscribeRequest.$Properties) => void;
@@ -102,7 +120,7 @@ export class NearStream {
    * Handles a message of the node. Returns the shards that it no longer reports on.
    * @throws {CacheError} INTERNAL when the message is malformed
    */
-  receive(response: cache.v1.SubscribeResponse): NearShard[] {
+  receive(response: StreamResponse): NearShard[] {
     const ended: NearShard[] = [];
     if (response.following !== 0) this.#arrived = response.following;
     for (const news of response.shards) {
@@ -173,7 +191,7 @@ export class NearStream {
   }
 }
 
-function newsOf(news: cache.v1.ShardNews): NearNews {
+function newsOf(news: StreamNews): NearNews {
   return {
     epoch: epoch(news.epoch),
     sequence: sequence(news.sequence),
@@ -185,7 +203,7 @@ function newsOf(news: cache.v1.ShardNews): NearNews {
   };
 }
 
-function eventOf(event: cache.v1.ShardNews.Event): NearEvent {
+function eventOf(event: StreamEvent): NearEvent {
   const { namespace, key, tag, lostAfter } = event;
   if (key) return { kind: "key", namespace, key };
   if (tag) return { kind: "tag", namespace, tag };

@@ -21,7 +21,10 @@ import type { ExecuteOptions } from "../request-context.js";
 import { shardOf } from "../request-shard.js";
 import type { ImportGate, Relayed } from "./import-gate.js";
 
-type Invalidations = Pick<InvalidationService, "invalidate" | "subscriptions" | "receipts">;
+type Invalidations = Pick<
+  InvalidationService,
+  "invalidate" | "subscriptions" | "polls" | "receipts"
+>;
 
 export type ImportedParts = {
   readonly gate: ImportGate;
@@ -128,7 +131,8 @@ export function importedInvalidations(service: Invalidations, gate: ImportGate):
       });
     });
   };
-  return { invalidate, subscriptions: service.subscriptions, receipts: service.receipts };
+  const { subscriptions, polls, receipts } = service;
+  return { invalidate, subscriptions, polls, receipts };
 }
 
 /**

@@ -19,6 +19,7 @@ import type { CacheService } from "../cache-service.js";
 import type { DataNode } from "../data-node.js";
 import { OneSlots } from "../one-slots.js";
 import { FanOut } from "./fan-out.js";
+import { PeerPolls } from "./peer-polls.js";
 import { ReachObserver } from "./reach.js";
 import { appliedMsOf, Receipts } from "./receipts.js";
 import { Subscriptions } from "./subscriptions.js";
@@ -87,6 +88,7 @@ export class InvalidationService {
   readonly #slots: OneSlots;
   /** The near caches that follow this node's shards. */
   readonly subscriptions: Subscriptions;
+  readonly polls: PeerPolls;
   /** The invalidations that this node carried out. */
   readonly receipts: Receipts;
 
@@ -95,6 +97,7 @@ export class InvalidationService {
     this.#cache = cache;
     this.#slots = new OneSlots(() => node.state.namespaces);
     this.subscriptions = new Subscriptions(node);
+    this.polls = new PeerPolls(node);
     const observer = new ReachObserver(node, this.subscriptions);
     this.#fanOut = new FanOut(node, cache, observer);
     this.receipts = new Receipts(node, observer);

@@ -57,11 +57,12 @@ export type Part = {
 const recordsPerPartMax = 4096;
 const bytesPerPartMax = 64 * 1024;
 
-type NamespaceFacts = { readonly name: string; readonly nearAllowed: boolean };
+type NamespaceFacts = { readonly name: string; readonly isCached: boolean };
 
 /** Reads one shard's records for all its subscribers. */
 export class ShardReader {
   readonly #shard: ShardId;
+  readonly #reportsAll: boolean;
   readonly #namespaces = new Map<NamespaceId, NamespaceFacts>();
   /** When the names of the namespaces were last read. */
   #begun: { driver: ShardDriver; epoch: Epoch; configsLoggedTo: number } | undefined;
@@ -75,7 +76,9 @@ export class ShardReader {
   /** How much of the link log was acknowledged. */
   #seenLinks = 0;
 
-  constructor(shard: ShardId) {
+  /** @param scope "all" is for Redis clients, which cache values regardless of `near_allowed` */
+  constructor(shard: ShardId, scope: "near-allowed" | "all" = "near-allowed") {
+    this.#reportsAll = scope === "all";
     this.#shard = shard;
   }
 
@@ -113,7 +116,7 @@ export class ShardReader {
     } else this.#last = undefined;
     this.#begun = { driver, epoch, configsLoggedTo };
     for (const { id, name, config } of driver.store.namespaces()) {
-      this.#namespaces.set(id, { name, nearAllowed: config.nearAllowed });
+      this.#namespaces.set(id, { name, isCached: this.#reportsAll || config.nearAllowed });
     }
   }
 
@@ -162,8 +165,9 @@ export class ShardReader {
     if (!("namespace" in record)) return undefined;
     if (record.kind === "config") {
       const { name, config } = record;
-      this.#namespaces.set(record.namespace, { name, nearAllowed: config.nearAllowed });
-      const isVoid = unnamed || !config.nearAllowed;
+      const isCached = this.#reportsAll || config.nearAllowed;
+      this.#namespaces.set(record.namespace, { name, isCached });
+      const isVoid = unnamed || !isCached;
       return isVoid ? { kind: "namespace", namespace: name, sequence } : undefined;
     }
     const facts = this.#namespaces.get(record.namespace);
@@ -174,12 +178,12 @@ export class ShardReader {
       case "delete":
       case "soften-key":
       case "touch":
-        return facts.nearAllowed ? { kind: "key", ...named, key: record.key } : undefined;
+        return facts.isCached ? { kind: "key", ...named, key: record.key } : undefined;
       case "invalidate-tag":
-        return facts.nearAllowed ? { kind: "tag", ...named, tag: record.tag } : undefined;
+        return facts.isCached ? { kind: "tag", ...named, tag: record.tag } : undefined;
       case "soften": {
         const target = record.tag === "" ? { kind: "namespace" } : { kind: "tag", tag: record.tag };
-        return facts.nearAllowed ? ({ ...target, ...named } as Forget) : undefined;
+        return facts.isCached ? ({ ...target, ...named } as Forget) : undefined;
       }
       case "invalidate-namespace":
       case "drop":

@@ -31,7 +31,10 @@ export class MeteredCache implements ClientCache {
   }
 }
 
-type Invalidations = Pick<InvalidationService, "invalidate" | "receipts" | "subscriptions">;
+type Invalidations = Pick<
+  InvalidationService,
+  "invalidate" | "receipts" | "subscriptions" | "polls"
+>;
 
 /** The same for invalidations. They concern many shards, so they take a way of their own. */
 export function meteredInvalidations(
@@ -39,10 +42,11 @@ export function meteredInvalidations(
   door: ListenerMeter,
   clock: Clock,
 ): Invalidations {
-  const { receipts, subscriptions } = inner;
+  const { receipts, subscriptions, polls } = inner;
   return {
     receipts,
     subscriptions,
+    polls,
     invalidate: (invalidation, respond) => {
       const begun = clock.now();
       inner.invalidate(invalidation, (result) => {

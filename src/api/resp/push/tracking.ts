@@ -2,15 +2,13 @@
 // sends them invalidations. An invalidation is ordered after the reply that it concerns, so that a
 // client cannot cache a stale value that was still in flight.
 
-import type { Sequence, ShardId } from "../../../model/ids.js";
-import type { ShardMap } from "../../../model/shard-map.js";
+import type { Sequence, Slot } from "../../../model/ids.js";
 import { bytesOf, textOf } from "../../../redis/types/args.js";
 import type { SeenKey } from "../../../redis/types/items.js";
 import type { Reply } from "../../../resp/reply.js";
-import type { SentNews } from "../../../service/invalidation/news-since.js";
 import type { OneSlots } from "../../../service/one-slots.js";
-import type { ChangeFeed, ChangeFeedOptions } from "./change-feed.js";
 import type { OwnChanges, ShardRecord } from "./own-changes.js";
+import type { ShardChanges, TrackingConsumer, TrackingFeed } from "./tracking-feed.js";
 
 export type TrackingMode = "default" | "optin" | "optout" | "bcast";
 
@@ -61,9 +59,8 @@ const stepMs = 100;
 export class Tracking {
   /** Keys that are remembered for clients. Beyond that, the oldest are forgotten, and told so. */
   #keysMax = keysMost;
-  readonly #map: () => ShardMap;
   readonly #slots: OneSlots;
-  readonly #feed: ChangeFeed;
+  readonly #feed: TrackingFeed;
   readonly #trackers = new Set<Tracker>();
   readonly #beginning = new Set<Tracker>();
   /** The readers of each key, by namespace and key. */
@@ -74,15 +71,11 @@ export class Tracking {
   /** Those that are told to forget everything at the end of this turn, once. */
   readonly #clearing = new Set<Tracker>();
 
-  constructor(
-    { map, slots }: { readonly map: () => ShardMap; readonly slots: OneSlots },
-    feed: (hear: Pick<ChangeFeedOptions, "hear" | "missed">) => ChangeFeed,
-  ) {
-    this.#map = map;
+  constructor(slots: OneSlots, feed: (consumer: TrackingConsumer) => TrackingFeed) {
     this.#slots = slots;
     this.#feed = feed({
-      hear: (news) => this.#hear(news),
-      missed: (shard) => this.#forgetShard(shard),
+      changed: (changes) => this.#apply(changes),
+      missed: (hasSlot) => this.#forgetSlots(hasSlot),
     });
   }
 
@@ -241,19 +234,19 @@ export class Tracking {
     }
   }
 
-  #hear({ shard, events }: SentNews): void {
+  #apply({ shard, hasSlot, events }: ShardChanges): void {
     const changed: ChangedKey[] = [];
     for (const event of events) {
       if (event.kind === "key") {
-        const { sequence } = event;
+        const sequence = event.sequence as Sequence;
         const key = this.#slots.shown(event.namespace, event.key);
         const name = textOf(key);
         changed.push({ name, key, namespace: event.namespace, record: { shard, sequence } });
         this.#forget(trackedName(event.namespace, name), changed.at(-1)?.record);
       } else if (event.kind === "namespace") this.#forgetAll(event.namespace);
-      else if (event.kind === "lost") this.#forgetShard(shard);
+      else if (event.kind === "lost") this.#forgetSlots(hasSlot);
       // Nobody here knows which keys have the tag.
-      else this.#forgetShard(shard, event.namespace);
+      else this.#forgetSlots(hasSlot, event.namespace);
     }
     if (changed.length === 0) return;
     for (const tracker of this.#trackers)
@@ -301,14 +294,13 @@ export class Tracking {
     for (const tracker of notified) this.#clear(tracker);
   }
 
-  /** Forgets everything of a shard, or only of one namespace in it. */
-  #forgetShard(shard: ShardId, only?: string): void {
-    const { shards, slotTable } = this.#map();
+  /** Forgets all keys in these slots, or only those of one namespace. */
+  #forgetSlots(hasSlot: (slot: Slot) => boolean, only?: string): void {
     for (const name of [...this.#readers.keys()]) {
       const { namespace, key } = itemNameOf(name);
       if (only !== undefined && namespace !== only) continue;
       const slot = this.#slots.slotsOf(namespace)(bytesOf(key));
-      if (shards[slotTable[slot] ?? -1]?.id === shard) this.#forget(name);
+      if (hasSlot(slot)) this.#forget(name);
     }
     for (const tracker of this.#trackers) {
       if (tracker.mode !== "bcast") continue;

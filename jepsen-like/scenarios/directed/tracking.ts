@@ -1,0 +1,83 @@
+// Scenarios for CLIENT TRACKING (ADR 14). The tracker checks that writes invalidate its keys.
+
+import type { SimNode } from "../../world/sim/sim-node.js";
+import { SimTracker } from "../../world/sim/sim-tracker.js";
+import type { Directed } from "./directed.js";
+import { merge } from "./merges.js";
+import { castOf, handTo, successor } from "./parts.js";
+import { keyOf } from "./splits.js";
+import type { Stage } from "./stage.js";
+
+/** Longer than a tracked key may stay stale. */
+const verdictMs = 1500;
+
+function track(stage: Stage, node: SimNode, key: string): SimTracker {
+  stage.set(key);
+  const tracker = new SimTracker(stage.cluster, node);
+  stage.eventually("a tracked key", () => tracker.has(key));
+  return tracker;
+}
+
+const latency: Directed = {
+  name: "tracking-latency",
+  rule: "ADR 14 a long poll returns at the first change",
+  script(stage) {
+    const { shard, primary, backups } = castOf(stage);
+    const key = stage.keyIn(shard);
+    stage.until("version 4", () => stage.cluster.control.newest.clusterVersion >= 4);
+    for (const node of [primary, backups[0]]) {
+      const tracker = track(stage, node, key);
+      for (let round = 0; round < 5; round++) {
+        stage.runFor(230);
+        stage.demand(tracker.has(key), "I22", "an unchanged key is not tracked");
+        stage.begin({ key, action: { f: "set", value: stage.value() }, at: [primary] });
+        stage.eventually("an invalidation", () => !tracker.has(key), 50);
+      }
+      tracker.stop();
+    }
+  },
+};
+
+const deposed: Directed = {
+  name: "tracking-deposed-primary",
+  rule: "ADR 14 tracked keys are invalidated when their primary proves nothing",
+  script(stage) {
+    const { shard, primary } = castOf(stage);
+    const key = stage.keyIn(shard);
+    const tracker = track(stage, primary, key);
+    stage.cut([primary], stage.others(primary));
+    successor(stage, shard, primary);
+    stage.set(key, { at: stage.others(primary) });
+    stage.runFor(verdictMs);
+    tracker.stop();
+  },
+};
+
+const resharding: Directed = {
+  name: "tracking-resharding",
+  rule: "ADR 14 a write right after a split or a merge invalidates its tracked key",
+  knobs: { shards: 1 },
+  script(stage) {
+    const primary = stage.leader();
+    if (stage.primary(0) !== primary) handTo(stage, 0, primary);
+    const [node = primary] = stage.others(primary);
+    const key = keyOf(stage.shard(0), "upper");
+    const tracker = track(stage, node, key);
+    const split = (): void => {
+      stage.split(0);
+      stage.eventually("two shards", () => stage.cluster.shardCount === 2);
+    };
+    // The second split reuses a shard ID.
+    for (const reshard of [split, () => merge(stage), split]) {
+      const polls = stage.hold({ from: node, kind: "call" });
+      reshard();
+      stage.set(key, { at: [primary] });
+      polls.release();
+      stage.runFor(verdictMs);
+      stage.eventually("a whole cluster", () => stage.isWhole() && tracker.has(key));
+    }
+    tracker.stop();
+  },
+};
+
+export const trackingScenarios: readonly Directed[] = [latency, deposed, resharding];

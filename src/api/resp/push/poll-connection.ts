@@ -1,0 +1,118 @@
+// Presents successive polls of one node as the invalidation stream that a near cache would read.
+
+import { epoch, type NodeId, type ShardId, sequence, shardId } from "../../../model/ids.js";
+import type { Clock } from "../../../ports/clock.js";
+import type { Timer, Timers } from "../../../ports/timers.js";
+import type { NearConnect, NearConnection } from "../../../sdk/near/invalidation-follower.js";
+import type { StreamNews } from "../../../sdk/near/near-stream.js";
+import type { PeerPolls, SentNews } from "../../../service/invalidation/peer-polls.js";
+import type { ReadPosition } from "../../../service/invalidation/subscription.js";
+
+export type PollPorts = {
+  readonly polls: Pick<PeerPolls, "send" | "hasLongPolls">;
+  readonly clock: Clock;
+  readonly timers: Timers;
+};
+
+type StreamListener = Parameters<NearConnect>[1];
+
+/** The minimum interval between polls for events, which batches those of a busy node. */
+const intervalMs = 10;
+
+export class PollConnection implements NearConnection {
+  readonly #ports: PollPorts;
+  readonly #node: NodeId;
+  readonly #listener: StreamListener;
+  readonly #positions = new Map<ShardId, ReadPosition>();
+  /** Positions for the next poll. The response to the current one must not overwrite them. */
+  readonly #requested = new Map<ShardId, ReadPosition>();
+  /** The shards that the node served in its last response. */
+  #served = new Set<ShardId>();
+  #following = 0;
+  /** The latest probe that no poll has carried yet; 0 = none. */
+  #probe = 0;
+  /** Only the response to this poll counts. */
+  #current: { readonly isLong: boolean } | undefined;
+  #timer: Timer | undefined;
+
+  constructor(ports: PollPorts, node: NodeId, listener: StreamListener) {
+    this.#ports = ports;
+    this.#node = node;
+    this.#listener = listener;
+  }
+
+  readonly send: NearConnection["send"] = ({ positions, following, probe }) => {
+    for (const one of positions ?? []) {
+      const shard = shardId(one.shard ?? 0);
+      const at = { shard, epoch: epoch(one.epoch ?? 0), sequence: sequence(one.sequence ?? 0) };
+      this.#requested.set(shard, at);
+    }
+    this.#following = following ?? this.#following;
+    // A probe comes after every follow request.
+    if (!probe) return;
+    if (this.#probe === 0 && this.#current?.isLong !== false) this.#schedule(0);
+    this.#probe = probe;
+  };
+
+  close(): void {
+    this.#timer?.cancel();
+    this.#current = undefined;
+  }
+
+  #schedule(delayMs: number): void {
+    this.#timer?.cancel();
+    this.#timer = this.#ports.timers.after(Math.max(0, delayMs), () => this.#poll());
+  }
+
+  #poll(): void {
+    const { polls, clock } = this.#ports;
+    for (const [shard, position] of this.#requested) this.#positions.set(shard, position);
+    this.#requested.clear();
+    const echoed = { following: this.#following, answers: this.#probe, mark: 0 };
+    const isLong = this.#probe === 0 && polls.hasLongPolls;
+    const poll = { positions: [...this.#positions.values()], isLong };
+    const sentAt = clock.now();
+    this.#probe = 0;
+    this.#current = poll;
+    polls.send(this.#node, poll, (news) => {
+      if (this.#current !== poll) return;
+      this.close();
+      if (news === undefined) {
+        this.#listener.ended();
+        return;
+      }
+      this.#schedule(this.#probe === 0 ? sentAt + intervalMs - clock.now() : 0);
+      this.#listener.message({ ...echoed, shards: this.#advance(news) });
+    });
+  }
+
+  #advance(news: readonly SentNews[]): StreamNews[] {
+    const shards: StreamNews[] = [];
+    const ended = new Set(this.#served);
+    this.#served = new Set();
+    for (const one of news) {
+      const { shard } = one;
+      if (one.ended) {
+        ended.add(shard);
+        continue;
+      }
+      ended.delete(shard);
+      this.#served.add(shard);
+      this.#positions.set(shard, { shard, epoch: one.epoch, sequence: one.sequence });
+      shards.push({ ...one, events: one.events.map(eventOf) });
+    }
+    for (const shard of ended) {
+      this.#served.delete(shard);
+      this.#positions.delete(shard);
+      // Otherwise the response would prove the freshness of a shard that it omits.
+      // ⚑ omitted-shard-has-ended
+      shards.push({ shard, epoch: 0, sequence: 0, gap: false, events: [], ended: true });
+    }
+    return shards;
+  }
+}
+
+function eventOf(event: SentNews["events"][number]): StreamNews["events"][number] {
+  if (event.kind !== "lost") return { soft: false, ...event };
+  return { soft: false, namespace: "", sequence: event.sequence, lostAfter: event.after };
+}

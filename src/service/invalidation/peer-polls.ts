@@ -1,0 +1,167 @@
+// Sends and serves the polls with which one node reads another's invalidation events. Each poll
+// carries its log positions, so a lost message loses no event and the server keeps no session.
+
+import {
+  bytes,
+  counter,
+  flag,
+  list,
+  message,
+  optional,
+  struct,
+  text,
+  union,
+  type ValueOf,
+} from "../../base/shape.js";
+import { after, type Instant } from "../../base/time.js";
+import type { CallMethod } from "../../driver/peer-calls.js";
+import { slotRange } from "../../model/data-request.js";
+import type { Epoch, NodeId, Sequence, ShardId } from "../../model/ids.js";
+import type { DataNode } from "../data-node.js";
+import { type ShardNews, ShardReader } from "./shard-news.js";
+import { type ReadPosition, Subscription, type Telling } from "./subscription.js";
+
+const named = { namespace: text(), sequence: counter<Sequence>() };
+
+/** The events of one shard in a response. */
+const shardNews = struct({
+  shard: counter<ShardId>(),
+  epoch: counter<Epoch>(),
+  sequence: counter<Sequence>(),
+  events: list(
+    union({
+      key: struct({ ...named, key: bytes }),
+      tag: struct({ ...named, tag: text() }),
+      namespace: struct(named),
+      lost: struct({ after: counter<Sequence>(), sequence: counter<Sequence>() }),
+    }),
+  ),
+  gap: flag,
+  slots: optional(slotRange),
+  ended: flag,
+});
+export type SentNews = ValueOf<typeof shardNews>;
+
+const pollRequest = message(
+  list(
+    struct({ shard: counter<ShardId>(), epoch: counter<Epoch>(), sequence: counter<Sequence>() }),
+  ),
+);
+const pollResponse = message(list(shardNews));
+
+export type Poll = {
+  readonly positions: readonly ReadPosition[];
+  /** Whether the node waits for a change, or for the caller's next poll, before it responds. */
+  readonly isLong: boolean;
+};
+
+type Respond = (news: readonly SentNews[]) => void;
+type HeldPoll = Pick<Poll, "positions"> & { readonly until: Instant; readonly respond: Respond };
+
+const timeoutMs = 1000;
+const holdMs = 500;
+/** The cluster versions that introduced polls and long polls. */
+const since = { poll: 2, longPoll: 4 };
+
+export class PeerPolls {
+  readonly #node: DataNode;
+  /** Kept between polls, because a reader remembers the names of deleted namespaces. */
+  readonly #readers = new Map<ShardId, ShardReader>();
+  readonly #held = new Map<NodeId, HeldPoll>();
+
+  constructor(node: DataNode) {
+    this.#node = node;
+    for (const isLong of [false, true]) {
+      node.calls.serve(methodOf(isLong), ({ from, payload, reply }) => {
+        const poll = { positions: pollRequest.decode(payload), isLong };
+        this.#serve(from, poll, (news) => reply(pollResponse.encode(news)));
+      });
+    }
+    node.onProgress(() => this.#wake());
+    node.onTick((now) => {
+      for (const [from, { until }] of this.#held) if (until <= now) this.#respond(from);
+      for (const shard of this.#readers.keys()) {
+        if (node.shard(shard) === undefined) this.#readers.delete(shard);
+      }
+    });
+  }
+
+  get hasLongPolls(): boolean {
+    return this.#node.state.clusterVersion >= since.longPoll;
+  }
+
+  /**
+   * Polls a node, which may be this one. The response omits the shards that it does not serve.
+   * `done` is called once, with undefined if there was no response.
+   */
+  send(to: NodeId, poll: Poll, done: (news: readonly SentNews[] | undefined) => void): void {
+    const { self, calls, clock, state } = this.#node;
+    if (to === self) this.#serve(to, poll, done);
+    else if (state.clusterVersion < since.poll) done(undefined);
+    else {
+      const payload = pollRequest.encode(poll.positions);
+      const deadline = after(clock.now(), timeoutMs + (poll.isLong ? holdMs : 0));
+      calls.call(
+        { to, method: methodOf(poll.isLong), payload, deadline, decode: pollResponse.decode },
+        (outcome) => done(outcome.kind === "answered" ? outcome.answer : undefined),
+      );
+    }
+  }
+
+  /**
+   * The local events since these positions. The caller is not a subscriber: it does not count
+   * against their limit, and receipts do not wait for it.
+   */
+  read(positions: readonly ReadPosition[]): readonly ShardNews[] {
+    const news: ShardNews[] = [];
+    const tell = ({ shards }: Telling): boolean => {
+      news.push(...shards);
+      return true;
+    };
+    const subscriber = { name: "", namespaces: undefined, tell };
+    const subscription = new Subscription(this.#node, subscriber, undefined);
+    for (const position of positions) {
+      const { shard } = position;
+      const reader = this.#readers.get(shard) ?? new ShardReader(shard, "all");
+      this.#readers.set(shard, reader);
+      subscription.follow(reader, position);
+    }
+    // A probe also advances the positions past records that invalidate nothing.
+    subscription.probe(1);
+    return news;
+  }
+
+  #serve(from: NodeId, { positions, isLong }: Poll, respond: Respond): void {
+    this.#respond(from);
+    if (isLong && !this.#hasChanged(positions)) {
+      this.#held.set(from, { positions, respond, until: after(this.#node.clock.now(), holdMs) });
+    } else respond(this.read(positions));
+  }
+
+  #wake(): void {
+    if (this.#held.size === 0) return;
+    for (const [from, { positions }] of this.#held) {
+      // ⚑ change-ends-long-poll
+      if (this.#hasChanged(positions)) this.#respond(from);
+    }
+  }
+
+  #respond(from: NodeId): void {
+    const held = this.#held.get(from);
+    this.#held.delete(from);
+    held?.respond(this.read(held.positions));
+  }
+
+  #hasChanged(positions: readonly ReadPosition[]): boolean {
+    return positions.some(({ shard, epoch, sequence }) => {
+      const driver = this.#node.shard(shard);
+      if (driver === undefined) return false;
+      const { replica } = driver;
+      return (replica.last() !== sequence || replica.epoch() !== epoch) && driver.mayServe();
+    });
+  }
+}
+
+function methodOf(isLong: boolean): CallMethod {
+  return isLong ? "invalidation-long-poll" : "door-news";
+}
