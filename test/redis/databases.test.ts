@@ -112,3 +112,12 @@ it("tells clients of all keys with a beginning what others have changed", async 
     expect(heard.join()).toContain("near:1");
   });
 });
+
+it("lets a blocking pop time out in a database that has too few replicas for writes", async () => {
+  const config = { redis_db: "12", max_bytes: "1mb", write_concern: "insync", min_in_sync: "2" };
+  const { index } = await client.admin.createNamespace("degraded", config);
+  await client.admin.waitEffective("degraded", index, { timeoutMs: 20_000 });
+  const redis = door.client({ db: 12 });
+  await expect(redis.rpush("list", "a")).rejects.toThrow("NOREPLICAS");
+  expect(await redis.blpop("list", 0.05)).toBeNull();
+});

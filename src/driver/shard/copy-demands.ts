@@ -74,6 +74,12 @@ export function readBy(evaluation: Evaluation): number {
   return evaluation.kind === "apply" ? (evaluation.step?.reveals ?? 0) : 0;
 }
 
+/** A step that only records its result (an empty pop) needs no more replicas than a read. */
+export function isEmptyStep(evaluation: Evaluation): boolean {
+  const record = evaluation.kind === "apply" ? evaluation.records.at(-1) : undefined;
+  return record?.kind === "group" && record.changes.length === 0;
+}
+
 export function waitsForPrimaryOnly(request: MutationRequest): boolean {
   return request.kind === "invalidate" && request.wait === "PRIMARY";
 }

@@ -46,7 +46,7 @@ import type { SealedParts } from "../../replication/sealed-copy.js";
 import { KeyUses } from "../hot-keys/key-uses.js";
 import type { ShardJournal } from "../journal/shard-journal.js";
 import { ConfigLog, type LatestNews } from "./config-records.js";
-import { CopyDemands, readBy, waitsForPrimaryOnly } from "./copy-demands.js";
+import { CopyDemands, isEmptyStep, readBy, waitsForPrimaryOnly } from "./copy-demands.js";
 import { DurableGate } from "./durable-gate.js";
 import { ShardFastPath, type ShardFastPathParts } from "./fast-path.js";
 import { type Cause, LinkRecords } from "./link-records.js";
@@ -603,7 +603,7 @@ export class ShardDriver {
       }
     }
     const insync = evaluation.insync && !waitsForPrimaryOnly(request);
-    const mutation = !isRead(request);
+    const mutation = !isRead(request) && !isEmptyStep(evaluation);
     const minInSync = insync && mutation ? this.#demands.copiesFor(request) : 1;
     const obstacle =
       this.#demands.obstacle(minInSync, insync && mutation) ??
