@@ -2,6 +2,8 @@
 import { connect } from "node:net";
 import type { Redis } from "ioredis";
 import { afterAll, beforeAll, beforeEach, expect, it } from "vitest";
+import { ChangeWatch } from "../../src/importer/change-watch.js";
+import { clusterOf, clusterSide } from "../../src/importer/cluster-side.js";
 import { connect as connectSdk } from "../../src/sdk/index.js";
 import { eventually } from "../eventually.js";
 import { type RedisNode, startRedisNode } from "./redis-node.js";
@@ -155,4 +157,47 @@ it.each(["true", "false"])("reports writes and deletion with near_allowed=%s", a
   await redis.get("k");
   await client.admin.deleteNamespace("tracked");
   await eventually(() => expect(heard.length).toBeGreaterThan(1));
+});
+
+it("sends an invalidation to a blocked client", async () => {
+  const socket = connect(door.proxy, "127.0.0.1");
+  let received = "";
+  socket.on("data", (data) => {
+    received += data;
+  });
+  socket.write("HELLO 3\r\nCLIENT TRACKING ON\r\nGET k\r\nBLPOP list 0\r\n");
+  await eventually(async () => expect(await other.info()).toContain("blocked_clients:1"));
+  await other.set("k", "1");
+  await eventually(() => expect(received).toContain("_\r\n>2\r\n$10\r\ninvalidate"));
+  await other.rpush("list", "element");
+  await eventually(() => expect(received).toMatch(/element\r\n$/));
+  socket.destroy();
+});
+
+it("does not track for a client that disconnects during its transaction", async () => {
+  const socket = connect(door.proxy, "127.0.0.1");
+  const commands = `${"FLUSHDB\r\n".repeat(50)}CLIENT TRACKING ON\r\nSET done 1`;
+  socket.write(`MULTI\r\n${commands}\r\nEXEC\r\n`);
+  socket.once("data", () => socket.resetAndDestroy());
+  await eventually(async () => expect(await other.get("done")).toBe("1"));
+  await eventually(async () => expect(await other.info()).toContain("tracking_clients:0"));
+});
+
+it("sends an importer all earlier changes before each of several concurrent PONGs", async () => {
+  await using client = await connectSdk({ endpoints: [door.endpoint] });
+  const side = clusterSide(clusterOf(client), { namespace: "default", term: 1, configVersion: 0 });
+  const changed: string[] = [];
+  const watch = await ChangeWatch.begin(side, {
+    changed: (key) => changed.push(Buffer.from(key).toString()),
+    missed: () => undefined,
+  });
+  for (let round = 0; round < 30; round++) {
+    await other.set(`k${round}`, "1");
+    const [first, second] = [watch.caughtUp(), watch.caughtUp()];
+    await first;
+    expect(changed.at(-1)).toBe(`k${round}`);
+    await second;
+  }
+  watch.close();
+  side.close();
 });

@@ -27,12 +27,14 @@ const latency: Directed = {
     stage.until("version 4", () => stage.cluster.control.newest.clusterVersion >= 4);
     for (const node of [primary, backups[0]]) {
       const tracker = track(stage, node, key);
+      const { flushes } = tracker;
       for (let round = 0; round < 5; round++) {
         stage.runFor(230);
         stage.demand(tracker.has(key), "I22", "an unchanged key is not tracked");
         stage.begin({ key, action: { f: "set", value: stage.value() }, at: [primary] });
         stage.eventually("an invalidation", () => !tracker.has(key), 50);
       }
+      stage.demand(tracker.flushes === flushes, "I22", "a healthy cluster flushed tracked keys");
       tracker.stop();
     }
   },
@@ -49,6 +51,10 @@ const deposed: Directed = {
     successor(stage, shard, primary);
     stage.set(key, { at: stage.others(primary) });
     stage.runFor(verdictMs);
+    const { flushes } = tracker;
+    tracker.catchUp();
+    stage.runFor(verdictMs);
+    stage.demand(tracker.flushes > flushes, "I19", "a wait for changes timed out silently");
     tracker.stop();
   },
 };

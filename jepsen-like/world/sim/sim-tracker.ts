@@ -25,6 +25,8 @@ export class SimTracker {
   #feed: TrackingFeed | undefined;
   #operationsRead = 0;
   #isStopped = false;
+  /** How often whole slots were invalidated. */
+  flushes = 0;
 
   constructor(cluster: SimCluster, node: SimNode) {
     this.#cluster = cluster;
@@ -40,6 +42,11 @@ export class SimTracker {
     if (this.#cluster.control.newest.clusterVersion < 2) return undefined;
     const key = [...this.#keys.keys()].find((one) => !this.has(one));
     return key && `${key} is not tracked`;
+  }
+
+  /** Waits for all earlier changes, as an importer's PING does. */
+  catchUp(): void {
+    this.#running?.process.run("client", () => void this.#feed?.caughtUp());
   }
 
   stop(): void {
@@ -61,6 +68,7 @@ export class SimTracker {
     const { clock, timers } = driver.options.ports;
     const source = { clock, timers, map: () => driver.map(), polls: invalidation.polls };
     const missed = (hasSlot: (slot: Slot) => boolean): void => {
+      this.flushes++;
       for (const [key, slot] of this.#keys) if (hasSlot(slot)) this.#cached.delete(key);
     };
     const feed = new TrackingFeed(source, {

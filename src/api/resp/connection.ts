@@ -236,12 +236,19 @@ export class Connection implements Client, Holder {
 
   push(message: Reply): void {
     if (this.#isEnding) return;
-    if (this.#answering === undefined) this.#due.push(message, this.version);
-    else this.#due.insert(message, this.#answering);
+    const before = this.#answering ?? this.#overtakenByPushes();
+    if (before === undefined) this.#due.push(message, this.version);
+    else this.#due.insert(message, before);
     const unread = this.#socket.writableLength + this.#due.bytes;
     if (unread > limits.respUnreadBytesMax) {
       this.cut(`subscriber output buffer limit exceeded (${unread} bytes unread)`);
     } else this.#wake();
+  }
+
+  /** An importer's PING must follow all earlier changes, and a blocked command may never end. */
+  #overtakenByPushes(): Due | undefined {
+    if (this.isImporter) return this.#due.firstPending();
+    return this.waits.isWaiting ? this.#due.lastPending() : undefined;
   }
 
   received(bytes: number): void {

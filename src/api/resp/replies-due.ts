@@ -111,6 +111,14 @@ export class RepliesDue {
     return true;
   }
 
+  firstPending(): Due | undefined {
+    return this.#all.find(({ reply }) => reply === undefined);
+  }
+
+  lastPending(): Due | undefined {
+    return this.#all.findLast(({ reply }) => reply === undefined);
+  }
+
   clear(): void {
     this.#rest = undefined;
     this.#all = [];

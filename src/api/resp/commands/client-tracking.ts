@@ -108,6 +108,8 @@ export function track(client: Client, words: Args): Reply | Promise<Reply> {
 
 async function begin(client: Client, wish: Wish): Promise<Reply> {
   const { tracking, clients } = client.services;
+  // A transaction continues after its client has disconnected, and nothing would end the tracker.
+  if (!clients.has(client.id)) return ok;
   let isBroken = false;
   const tracker: Tracker = {
     ...wish,

@@ -27,7 +27,8 @@ export type TrackingConsumer = {
 type TrackingSource = PollPorts & { readonly map: () => ShardMap };
 
 const tickMs = 50;
-const ticksPerProbe = 4;
+/** Proofs are renewed once the oldest has this age. */
+const renewalMs = 200;
 const stalenessMs = limits.nearStalenessMs;
 const unproven = Number.NEGATIVE_INFINITY;
 
@@ -90,7 +91,7 @@ export class TrackingFeed {
       reconnectMs: 0,
       greeting: {},
     });
-    this.#tick(positions, 1);
+    this.#tick(positions);
   }
 
   stop(): void {
@@ -117,16 +118,21 @@ export class TrackingFeed {
     return (this.#freshUntil[slot] ?? unproven) > this.#checkedAt;
   }
 
-  #tick(positions: ShardPositions, count: number): void {
+  #tick(positions: ShardPositions): void {
     const { timers, clock } = this.#source;
-    this.#timer = timers.after(tickMs, () => this.#tick(positions, count + 1));
+    this.#timer = timers.after(tickMs, () => this.#tick(positions));
     positions.dropMerged();
-    if (count % ticksPerProbe === 0 || this.#waiting.length > 0) this.#follower?.tick();
-    else this.#follower?.settle();
-    const before = this.#checkedAt;
     const now = clock.now();
+    const [waiter] = this.#waiting;
+    const isAged = now >= this.#allFreshUntil - stalenessMs + renewalMs;
+    if (isAged || waiter !== undefined) this.#follower?.tick();
+    else this.#follower?.settle();
+    // A caller that times out must also learn of the slots that were reported before its call.
+    const hasTimedOut = waiter !== undefined && waiter.until <= now;
+    const before = this.#checkedAt;
     this.#checkedAt = now;
-    const hasExpired = (until = unproven): boolean => until > before && until <= now;
+    const hasExpired = (until = unproven): boolean =>
+      until <= now && (until > before || hasTimedOut);
     // ⚑ tracking-reports-silence
     if (this.#allFreshUntil <= now && this.#freshUntil.some(hasExpired)) {
       this.#consumer.missed((slot) => hasExpired(this.#freshUntil[slot]));
