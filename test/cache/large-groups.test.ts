@@ -1,9 +1,11 @@
 // A store that defers the items of a large record must behave like one that stores them at once.
-import { expect, it } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { emptyBytes, utf8 } from "../../src/base/bytes.js";
 import { Random } from "../../src/base/random.js";
-import { groupSlice } from "../../src/model/data-record.js";
-import { namespaceId, sequence, shardTime } from "../../src/model/ids.js";
+import { uncoded } from "../../src/cache/item/epoch-codes.js";
+import { Arena } from "../../src/cache/memory/arena.js";
+import { type DataRecord, groupSlice } from "../../src/model/data-record.js";
+import { namespaceId, sequence, shardId, shardTime } from "../../src/model/ids.js";
 import type { StepItems } from "../../src/model/step.js";
 import { type LoneOptions, LoneShard } from "./lone-shard.js";
 import { setRequest } from "./requests.js";
@@ -121,6 +123,47 @@ it("keeps the reserved memory while other items are compacted", () => {
   while (shard.engine.tidy());
   expect(names.filter((name) => shard.read(name)?.value !== value)).toEqual([]);
   shard.store.checkInvariants();
+});
+
+/** Uses up epoch codes: opens other shards on the node, each with an item of another epoch. */
+function occupyEpochCodes({ engine, now }: LoneShard) {
+  const source = shardWith();
+  source.send(setRequest("other", "v"));
+  return Array.from({ length: uncoded }, (_, at) => {
+    const store = engine.open(shardId(1 + at));
+    let last = (100 + at) * 2 ** 32;
+    const log = (record: DataRecord) => store.apply(sequence(last++), record, shardTime(now));
+    for (const { record } of source.records) log(record);
+    return { release: () => log({ kind: "delete", namespace, key: utf8("other") }) };
+  });
+}
+
+/** Stores all deferred items, and counts the allocations. On a full node, each one could fail. */
+function unreservedAllocations({ engine }: LoneShard): number {
+  const allocate = vi.spyOn(Arena.prototype, "allocate");
+  onTestFinished(() => allocate.mockRestore());
+  while (engine.hasDeferred()) engine.writeDeferred();
+  return allocate.mock.calls.length;
+}
+
+it("needs only the reserved memory if an epoch code becomes free", () => {
+  const shard = shardWith();
+  const [other] = occupyEpochCodes(shard);
+  run(shard, true, setAll("new"));
+  other?.release();
+  expect(unreservedAllocations(shard)).toBe(0);
+  expect(shard.present(names)).toHaveLength(count);
+});
+
+it("needs only the reserved memory if other shards use up the epoch codes", () => {
+  const shard = shardWith();
+  run(shard, true, setAll("new"));
+  // This is the only stored item of its epoch.
+  shard.log({ kind: "delete", namespace, key: utf8("{k}0") });
+  occupyEpochCodes(shard);
+  expect(shard.engine.hasDeferred()).toBe(true);
+  expect(unreservedAllocations(shard)).toBe(0);
+  expect(shard.present(names)).toHaveLength(count - 1);
 });
 
 /** Changes many keys, or many pages of one item. */

@@ -7,6 +7,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from "vitest
 import { TurnShare } from "../../src/api/admission/turn-share.js";
 import { fromUtf8, utf8 } from "../../src/base/bytes.js";
 import { Random } from "../../src/base/random.js";
+import { CacheError, type ErrorCode } from "../../src/model/cache-error.js";
 import { limits } from "../../src/model/limits.js";
 import { slotOf } from "../../src/model/slot.js";
 import { SlotSequences } from "../../src/model/slot-sequences.js";
@@ -14,6 +15,8 @@ import { createStepProgram } from "../../src/redis/executor.js";
 import { decodeResult, PreparedCall } from "../../src/redis/steps.js";
 import { type CacheClient, connect } from "../../src/sdk/index.js";
 import { BatchedCommands } from "../../src/service/batch/batched-commands.js";
+import { CommandRunner } from "../../src/service/batch/command-runner.js";
+import { PeerRequests } from "../../src/service/peer-requests.js";
 import { LoneShard } from "../cache/lone-shard.js";
 import { eventually } from "../eventually.js";
 import { type RedisNode, startRedisNode } from "./redis-node.js";
@@ -89,6 +92,51 @@ describe("at a node that forwards", () => {
     });
     return seen;
   }
+
+  /** A key whose primary is the first node. */
+  function remoteKey(prefix: string): string {
+    const { shards, slotTable } = other.running.node.map();
+    const isRemote = (key: string) =>
+      shards[slotTable[slotOf(utf8(key))] ?? 0]?.primary?.node === "n1";
+    return times(100, (at) => `${prefix}:${at}`).find(isRemote) ?? expect.unreachable();
+  }
+
+  /** Makes the primary reject the next forwarded requests. */
+  function rejectForwards(...codes: ErrorCode[]) {
+    const served = vi.spyOn(PeerRequests.prototype, "serveBatched");
+    for (const code of codes) {
+      const error = new CacheError(code, "rejected");
+      served.mockImplementationOnce((_request, _terms, respond) =>
+        respond({ ok: false, error, shard: undefined }),
+      );
+    }
+    return served;
+  }
+
+  it("a batch declines a write from another epoch, and routing errors are retried", async () => {
+    const { run } = CommandRunner.prototype;
+    function runOutdated(
+      this: CommandRunner,
+      ...[command, epoch, identity]: Parameters<typeof run>
+    ) {
+      return run.call(this, command, epoch - 1, identity);
+    }
+    const batched = vi.spyOn(CommandRunner.prototype, "run").mockImplementation(runOutdated);
+    const served = rejectForwards("STALE_EPOCH", "WRONG_OWNER");
+    expect(await other.client().hincrby(remoteKey("outdated"), "n", 1)).toBe(1);
+    expect(batched).toHaveNthReturnedWith(1, undefined);
+    expect(served).toHaveBeenCalledTimes(3);
+  });
+
+  it("a batched write without a response is indeterminate if its retries are rejected", async () => {
+    const key = remoteKey("unknown");
+    watchForwards((forward) => forward === 1);
+    const retried = vi.spyOn(BatchedCommands.prototype, "conclude");
+    rejectForwards("STALE_EPOCH", "OVERLOADED");
+    await expect(other.client().sadd(key, "x")).rejects.toThrow("may have taken effect");
+    expect(retried).toHaveBeenCalledOnce();
+    expect(await owner.client().smembers(key)).toEqual(["x"]);
+  });
 
   it("pauses queued scripts while their client does not read", async () => {
     const [slow, observer] = [other.client(), owner.client()];

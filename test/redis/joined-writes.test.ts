@@ -1,8 +1,12 @@
 // Pipelined writes to one local slot share a step, and still behave as if each had its own.
 
+import { connect } from "node:net";
 import type { Redis } from "ioredis";
-import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from "vitest";
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { TurnShare } from "../../src/api/admission/turn-share.js";
+import { CommandBatch } from "../../src/api/resp/batch/command-batch.js";
+import { JoinedWrites } from "../../src/api/resp/batch/joined-writes.js";
+import { Connection } from "../../src/api/resp/connection.js";
 import { Data } from "../../src/api/resp/data.js";
 import { Random } from "../../src/base/random.js";
 import { eventually } from "../eventually.js";
@@ -14,6 +18,24 @@ async function pipelined(redis: Redis, lines: readonly Line[]): Promise<string[]
   const pipeline = redis.pipeline();
   for (const [name, ...words] of lines) pipeline.call(name, ...words);
   return ((await pipeline.exec()) ?? []).map(([error, reply]) => `${error?.message ?? reply}`);
+}
+
+/** Makes every write join a group, and postpones the end of its iteration until the test ends. */
+function holdGroups() {
+  vi.spyOn(CommandBatch.prototype, "answer").mockReturnValue(false);
+  vi.spyOn(JoinedWrites.prototype, "isContended").mockReturnValue(true);
+  const postponed: (() => void)[] = [];
+  onTestFinished(() => {
+    for (const start of postponed) start();
+  });
+  const { add } = JoinedWrites.prototype;
+  function addHeld(this: JoinedWrites, ...args: Parameters<typeof add>): void {
+    const immediate = vi.spyOn(globalThis, "setImmediate");
+    immediate.mockImplementation((start) => postponed.push(start) as never);
+    add.apply(this, args);
+    immediate.mockRestore();
+  }
+  return vi.spyOn(JoinedWrites.prototype, "add").mockImplementation(addHeld);
 }
 
 describe("pipelined writes to one slot", () => {
@@ -98,6 +120,34 @@ describe("pipelined writes to one slot", () => {
       "commands" in work ? new Set(work.commands.map((words) => `${words[1]}`)).size : 0,
     );
     expect(new Set(keyCounts)).toEqual(new Set([1]));
+  });
+
+  /** Sends a write on a new connection, and resets that while the write waits in a group. */
+  async function writeAndReset(added: ReturnType<typeof holdGroups>, line: string): Promise<void> {
+    added.mockClear();
+    const closed = vi.spyOn(Connection.prototype, "closed");
+    const socket = connect(node.proxy, "127.0.0.1");
+    socket.write(`${line}\r\n`);
+    await eventually(() => expect(added).toHaveBeenCalled());
+    socket.resetAndDestroy();
+    await eventually(() => expect(closed).toHaveBeenCalled());
+  }
+
+  it("of a closed connection take effect before its client can reconnect", async () => {
+    await writeAndReset(holdGroups(), "RPUSH closed last");
+    expect(await node.client().lrange("closed", "0", "-1")).toEqual(["last"]);
+  });
+
+  it("of a closed connection survive the rejection of another client's write", async () => {
+    const added = holdGroups();
+    const step = vi.spyOn(Data.prototype, "step");
+    // Only connections with the same protocol version share a step.
+    const rejected = pipelined(node.client({ protocol: 2 }), [["SETBIT", "flags", 2 ** 31, 1]]);
+    await eventually(() => expect(added).toHaveBeenCalled());
+    await writeAndReset(added, "SETBIT flags 3 1");
+    expect(await redis.getbit("flags", 3)).toBe(1);
+    expect(await rejected).toEqual([expect.stringMatching(/^ERR/)]);
+    expect(step.mock.calls[0]?.[2].work).toHaveProperty("commands.length", 2);
   });
 
   it("serve a blocked client before the next command", async () => {

@@ -6,6 +6,7 @@ import { initialControlState } from "../../src/control/state/control-state.js";
 import { shardMapOf } from "../../src/control/state/shard-map-view.js";
 import type { GetReply, GetRequest } from "../../src/model/data-request.js";
 import { epoch, mapVersion, nodeId, shardId } from "../../src/model/ids.js";
+import { CacheService } from "../../src/service/cache-service.js";
 import type { CopyReads } from "../../src/service/copy-reads.js";
 import type { DataNode } from "../../src/service/data-node.js";
 import { NearbyReads } from "../../src/service/nearby-reads.js";
@@ -98,4 +99,45 @@ it("asks another neighbour while the first one is silent", () => {
   expect(reads.neighbourFor(request, held), "the primary answers").toBeUndefined();
   now = 1000;
   expect(reads.neighbourFor(request, held)).toBe("n1");
+});
+
+it.each([
+  { routedBy: 5, servedAt: 5, outcome: "replied" },
+  { routedBy: 0, servedAt: 6, outcome: "replied" },
+  { routedBy: 5, servedAt: 6, outcome: "forwarded" },
+  { routedBy: 5, servedAt: 4, outcome: "forwarded" },
+])("a read routed by epoch $routedBy and served nearby at $servedAt is $outcome", (row) => {
+  const far = { ...backup, node: nodeId("n3") };
+  const shards = [shard(5, [], { primary: far, backups: [backup] })];
+  const regions = { n1: "us", n2: "us", n3: "eu" };
+  const nodes = new Map(Object.entries(regions).map(([id, region]) => [id, { region }]));
+  const map = { ...shardMapOf({ ...initialControlState, shards }), nodes };
+  const answer = { ...old, fence: { ...old.fence, epoch: epoch(row.servedAt) } };
+  const events: string[] = [];
+  const call = ({ to }: { to: string }, done: (outcome: object) => void): void => {
+    events.push(to === far.node ? "forwarded" : "asked nearby");
+    if (to === backup.node) done({ kind: "answered", answer });
+  };
+  const ignore = () => undefined;
+  const node = {
+    self: self.node,
+    bootId: "1".repeat(32),
+    state: { clusterVersion: 3 },
+    clock: { now: () => instant(0) },
+    calls: { serve: ignore, call },
+    metrics: { count: ignore },
+    map: () => map,
+    shard: () => undefined,
+    isCutOff: () => false,
+    isCutOffFrom: () => false,
+    onProgress: ignore,
+    onTick: ignore,
+    onStop: ignore,
+  };
+  new CacheService(node as never, { read: ignore }).execute(
+    { kind: "get", namespace: "n", key: utf8("k"), readMode: "any" },
+    { deadline: instant(5000), mayForward: true, epoch: row.routedBy },
+    (executed) => events.push(executed.ok ? "replied" : executed.error.code),
+  );
+  expect(events).toEqual(["asked nearby", row.outcome]);
 });
