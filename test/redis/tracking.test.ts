@@ -159,7 +159,7 @@ it.each(["true", "false"])("reports writes and deletion with near_allowed=%s", a
   await eventually(() => expect(heard.length).toBeGreaterThan(1));
 });
 
-it("sends an invalidation to a blocked client", async () => {
+it("sends an invalidation to a blocked client, and again after its reply", async () => {
   const socket = connect(door.proxy, "127.0.0.1");
   let received = "";
   socket.on("data", (data) => {
@@ -170,7 +170,7 @@ it("sends an invalidation to a blocked client", async () => {
   await other.set("k", "1");
   await eventually(() => expect(received).toContain("_\r\n>2\r\n$10\r\ninvalidate"));
   await other.rpush("list", "element");
-  await eventually(() => expect(received).toMatch(/element\r\n$/));
+  await eventually(() => expect(received).toMatch(/element\r\n>2\r\n\$10\r\ninvalidate/));
   socket.destroy();
 });
 

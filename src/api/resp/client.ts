@@ -107,6 +107,8 @@ export type Client = Subscriber & {
   received(bytes: number): void;
   /** Ends the connection, once all replies have left. */
   end(): void;
+  /** Sends a message that is no reply. An invalidation may be sent twice. */
+  push(message: Reply, kind?: "invalidation"): void;
 };
 
 /** A command that the client's node runs itself. */

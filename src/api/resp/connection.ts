@@ -234,21 +234,17 @@ export class Connection implements Client, Holder {
     this.#readable = readable;
   }
 
-  push(message: Reply): void {
+  push(message: Reply, kind?: "invalidation"): void {
     if (this.#isEnding) return;
-    const before = this.#answering ?? this.#overtakenByPushes();
-    if (before === undefined) this.#due.push(message, this.version);
-    else this.#due.insert(message, before);
+    // An importer caches no reply, and each of its PONGs must follow all earlier changes.
+    const before = this.#answering ?? (this.isImporter ? this.#due.firstPending() : undefined);
+    if (before !== undefined) this.#due.insert(message, before);
+    else if (kind === "invalidation") this.#due.pushInvalidation(message, this.version);
+    else this.#due.push(message, this.version);
     const unread = this.#socket.writableLength + this.#due.bytes;
     if (unread > limits.respUnreadBytesMax) {
       this.cut(`subscriber output buffer limit exceeded (${unread} bytes unread)`);
     } else this.#wake();
-  }
-
-  /** An importer's PING must follow all earlier changes, and a blocked command may never end. */
-  #overtakenByPushes(): Due | undefined {
-    if (this.isImporter) return this.#due.firstPending();
-    return this.waits.isWaiting ? this.#due.lastPending() : undefined;
   }
 
   received(bytes: number): void {

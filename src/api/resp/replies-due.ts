@@ -22,6 +22,9 @@ export type Due = {
 /** A longer reply is written in parts of about this size, one in each turn. */
 const partBytes = 2 * 1024 * 1024;
 
+/** How long an invalidation may wait behind a slow or blocked command. */
+const invalidationDelayMs = 100;
+
 /** How much of a long reply to write. */
 type Portion = "all" | "part" | "none";
 
@@ -31,9 +34,11 @@ export class RepliesDue {
   /** The rest of the first reply, once a part of it has been written. */
   #rest: Generator<undefined> | undefined;
   #isYielding = false;
+  /** Invalidations that the timer has not checked yet. */
+  #delayed: Set<Due> | undefined;
   readonly #wake: () => void;
 
-  /** @param wake called when the next part of a long reply may be written */
+  /** @param wake called when there is more to write */
   constructor(wake: () => void) {
     this.#wake = wake;
   }
@@ -69,6 +74,31 @@ export class RepliesDue {
 
   push(reply: Reply, version: RespVersion): void {
     this.complete(this.open(0, false, version), reply);
+  }
+
+  /**
+   * An invalidation must follow the replies that it may concern, so it keeps its place. If they
+   * are slow, a duplicate is sent ahead of them, which is always safe.
+   */
+  pushInvalidation(message: Reply, version: RespVersion): void {
+    const due = this.open(0, false, version);
+    this.complete(due, message);
+    if (this.#delayed === undefined) {
+      this.#delayed = new Set();
+      setTimeout(() => this.#duplicateDelayed(), invalidationDelayMs).unref();
+    }
+    this.#delayed.add(due);
+  }
+
+  #duplicateDelayed(): void {
+    const delayed = this.#delayed;
+    this.#delayed = undefined;
+    const running = this.firstPending();
+    if (running === undefined) return;
+    const behind = this.#all.splice(this.#all.indexOf(running));
+    for (const due of behind) if (delayed?.has(due)) this.push(due.reply ?? null, running.version);
+    this.#all = this.#all.concat(behind);
+    this.#wake();
   }
 
   /** Puts a message before another reply. */
@@ -113,10 +143,6 @@ export class RepliesDue {
 
   firstPending(): Due | undefined {
     return this.#all.find(({ reply }) => reply === undefined);
-  }
-
-  lastPending(): Due | undefined {
-    return this.#all.findLast(({ reply }) => reply === undefined);
   }
 
   clear(): void {

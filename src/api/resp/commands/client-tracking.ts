@@ -130,7 +130,7 @@ async function begin(client: Client, wish: Wish): Promise<Reply> {
           client.push({ kind: "push", items: ["tracking-redir-broken", redirect] });
           isBroken = true;
         }
-      } else if (recipient.version === 3) recipient.push(invalidation(keys));
+      } else if (recipient.version === 3) recipient.push(invalidation(keys), "invalidation");
       else if (recipient.followed.channel.has(forgetChannel)) {
         recipient.push(["message", forgetChannel, keys]);
       }
