@@ -41,14 +41,14 @@ const longFiles = {
   computing: [
     // Many seeds of a simulation. Some with killed processes are in the short run.
     "test/simulation/{swarm,negative,command,directed,mutants,pool,shrink}.test.ts",
-    "test/simulation/{disk,pause,partition,linearizability,change-time}.test.ts",
+    "test/simulation/{disk,pause,partition,linearizability,change-time,budgets,clock-set-back}.test.ts",
     "jepsen-like/goldens/goldens.test.ts",
     "test/raft/random-network.test.ts",
     "test/replication/random-world.test.ts",
     "test/control/{replanning,random-commands,placement}.test.ts",
     // Millions of items or requests.
     "test/cache/{eviction,fuzz,hit-ratio,order-hit-ratio,order-large}.test.ts",
-    "test/cache/{copies.property,order.property,memory-bound,curve}.test.ts",
+    "test/cache/{copies.property,order.property,memory-bound,curve,node-order,shared-budget}.test.ts",
     "test/driver/reclaimer.test.ts",
     // Compilers and bundlers.
     "test/house/{bundlers,prepare,proto,rules}.test.ts",
