@@ -1,0 +1,47 @@
+// `npm ci` needs only the npm registry, whether or not npm runs install scripts.
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, it } from "vitest";
+import { home } from "./scratch.js";
+
+type Locked = { hasInstallScript?: boolean; resolved?: string };
+
+/** These scripts only check a version, or locate a binary that came from the registry. */
+const permittedScripts: Record<string, string> = {
+  "classic-level": "node-gyp-build",
+  esbuild: "node install.js",
+  "msgpackr-extract": "node-gyp-build-optional-packages",
+  protobufjs: "node scripts/postinstall",
+};
+
+const readJson = (path: string) => JSON.parse(readFileSync(join(home, path), "utf8"));
+const locked = Object.entries<Locked>(readJson("package-lock.json").packages).filter(
+  ([path]) => path !== "",
+);
+
+it("has only permitted install scripts", () => {
+  for (const [path] of locked.filter(([, one]) => one.hasInstallScript)) {
+    const name = path.replace(/.*node_modules\//, "");
+    expect(Object.keys(permittedScripts)).toContain(name);
+    const {
+      preinstall = "",
+      install = "",
+      postinstall = "",
+    } = readJson(`${path}/package.json`).scripts;
+    expect(preinstall + install + postinstall, name).toBe(permittedScripts[name]);
+  }
+});
+
+it("takes every package from the registry", () => {
+  const foreign = locked.filter(
+    ([, { resolved }]) => resolved !== undefined && !/^https:.*\/-\/[^/]+\.tgz$/.test(resolved),
+  );
+  expect(foreign).toEqual([]);
+});
+
+it.each(["@esbuild/linux-x64", "@msgpackr-extract/msgpackr-extract-linux-x64"])(
+  "locks %s, without which an install script would fetch or compile it",
+  (name) => {
+    expect(locked.map(([path]) => path)).toContain(`node_modules/${name}`);
+  },
+);
