@@ -4,7 +4,7 @@ import { type Command, InvalidArgumentError } from "commander";
 import { CacheError } from "../../src/model/cache-error.js";
 import type { Policy, PolicyChange } from "../../src/model/policy.js";
 import type { Context } from "../context.js";
-import { type ExitCode, exitCodes, UsageError } from "../exit-code.js";
+import { type ExitCode, exitCodes } from "../exit-code.js";
 import { changesText, dryRunText } from "../output/changes.js";
 import { fileText } from "../saved-file.js";
 import type { Call, RegisterVerb } from "../verb.js";
@@ -32,7 +32,7 @@ function withFileFlags(command: Command): Command {
   return command
     .requiredOption("-f, --file <path>", "policy file; `-` reads stdin", onlyFile)
     .option("--prune", "delete namespaces and users that the file does not list")
-    .option("--force", "with --prune: also delete unevictable namespaces that hold items");
+    .option("--force", "reset omitted settings, and prune namespaces, even if that loses data");
 }
 
 /** If the last file silently won, --prune would delete what the others list. */
@@ -92,13 +92,13 @@ async function preview(
   context: Context,
   { file: path, prune, force }: FileFlags,
 ): Promise<{ policy: Policy; changes: readonly PolicyChange[] }> {
-  if (force && !prune) throw new UsageError("--force requires --prune");
   const { PolicyFile } = await import("../policy-file.js");
   const text = await fileText(context.terminal, path);
   const file = new PolicyFile({ name: path === "-" ? "stdin" : path, text });
   const { policy } = file;
   try {
-    const diff = context.client.admin.policy.diff(policy, { prune, force });
+    const onWarning = (text: string): void => context.note(`cachectl: ${file.locate(text)}`);
+    const diff = context.client.admin.policy.diff(policy, { prune, force, onWarning });
     return { policy, changes: await context.during("comparing the policy", diff) };
   } catch (error) {
     if (!(error instanceof CacheError)) throw error;

@@ -8370,10 +8370,13 @@ export namespace cache {
             /** Deletes unlisted namespaces, except `default` and automatically created ones. */
             pruneNamespaces: boolean;
 
-            /** Deletes unlisted users, except `admin`. */
+            /** Deletes unlisted users, except `admin`, the caller and the last administrators. */
             pruneUsers: boolean;
 
-            /** Prunes unevictable namespaces even if they hold items. */
+            /**
+             * Prunes unevictable namespaces even if they hold items, and resets omitted settings even if
+             * that can lose data.
+             */
             force: boolean;
 
             /** ApplyPolicyRequest requestId. */
@@ -8420,10 +8423,13 @@ export namespace cache {
                 /** Deletes unlisted namespaces, except `default` and automatically created ones. */
                 pruneNamespaces?: (boolean|null)|undefined;
 
-                /** Deletes unlisted users, except `admin`. */
+                /** Deletes unlisted users, except `admin`, the caller and the last administrators. */
                 pruneUsers?: (boolean|null)|undefined;
 
-                /** Prunes unevictable namespaces even if they hold items. */
+                /**
+                 * Prunes unevictable namespaces even if they hold items, and resets omitted settings even if
+                 * that can lose data.
+                 */
                 force?: (boolean|null)|undefined;
 
                 /** ApplyPolicyRequest requestId */
@@ -8622,6 +8628,9 @@ export namespace cache {
             /** DiffPolicyResponse changes. */
             changes: cache.v1.PolicyChange[];
 
+            /** The settings and users that stay although the policy omits them. */
+            warnings: string[];
+
             /**
              * Creates a new DiffPolicyResponse instance using the specified properties.
              * @param [properties] Properties to set
@@ -8656,6 +8665,9 @@ export namespace cache {
 
                 /** DiffPolicyResponse changes */
                 changes?: (cache.v1.PolicyChange.$Properties[]|null)|undefined;
+
+                /** The settings and users that stay although the policy omits them. */
+                warnings?: (string[]|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

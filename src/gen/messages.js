@@ -13042,6 +13042,7 @@ export const cache = $root.cache = (() => {
 
             const DiffPolicyResponse = function (properties) {
                 this.changes = [];
+                this.warnings = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -13049,6 +13050,7 @@ export const cache = $root.cache = (() => {
             };
 
             DiffPolicyResponse.prototype.changes = $util.emptyArray;
+            DiffPolicyResponse.prototype.warnings = $util.emptyArray;
 
             DiffPolicyResponse.create = function(properties) {
                 return new DiffPolicyResponse(properties);
@@ -13064,6 +13066,9 @@ export const cache = $root.cache = (() => {
                 if (message.changes != null && message.changes.length)
                     for (let i = 0; i < message.changes.length; ++i)
                         $root.cache.v1.PolicyChange.encode(message.changes[i], writer.uint32(10).fork(), _depth + 1).ldelim();
+                if (message.warnings != null && message.warnings.length)
+                    for (let i = 0; i < message.warnings.length; ++i)
+                        writer.uint32(18).string(message.warnings[i]);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -13103,6 +13108,14 @@ export const cache = $root.cache = (() => {
                             if (!(message.changes && message.changes.length))
                                 message.changes = [];
                             message.changes.push($root.cache.v1.PolicyChange.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.warnings && message.warnings.length))
+                                message.warnings = [];
+                            message.warnings.push(reader.stringVerify());
                             continue;
                         }
                     }

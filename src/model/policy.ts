@@ -15,7 +15,7 @@ import { adminName, type Grant, grantProblem, userNameProblem } from "./user.js"
 /** Settings by name, written as on the command line: `max_bytes: "64mb"`. */
 export type SettingTexts = Readonly<Record<string, string>>;
 
-/** Omitted settings have their defaults. */
+/** Omitted settings have their defaults, unless resetting them could lose data. */
 export type PolicyNamespace = { readonly name: string; readonly settings: SettingTexts };
 
 /** A user with all of its roles. */

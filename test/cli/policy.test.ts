@@ -120,3 +120,39 @@ it("deletes only with --prune, and unevictable items only with --force", async (
   expect(await names()).toEqual(["default"]);
   expect((await run("user list")).out).toContain("shop");
 });
+
+it.each([
+  { eviction: "none", durable: "true", write_concern: "insync", on_loss: "empty" },
+  { eviction: "volatile-lru", trusted_outage: "none", redis_db: "3", one_slot: "true" },
+  { origin: "read_through", write_policy: "write_behind" },
+])("keeps each omitted setting of %j, unless forced", async (settings) => {
+  const fileOf = (fields: object) =>
+    JSON.stringify({ namespaces: { risky: { max_bytes: "1mb", ...fields } } });
+  expect(await run("apply -f -", fileOf(settings))).toMatchObject({ code: 0, err: "" });
+  const omitted = await run("apply -f -", fileOf({}));
+  expect(omitted).toMatchObject({ code: 0, out: "no changes\n" });
+  for (const [name, value] of Object.entries(settings)) {
+    expect(omitted.err).toContain(`keeping ${name}=${value}`);
+  }
+  const forced = await run("apply --force -f -", fileOf({}));
+  for (const [name, value] of Object.entries(settings))
+    expect(forced.out).toContain(`${name}: ${value} → `);
+});
+
+it("changes a risky setting that the file names, and resets harmless ones", async () => {
+  await run(
+    "apply -f -",
+    "namespaces: { risky: { max_bytes: auto, eviction: none, ttl_max: 1h } }",
+  );
+  const { out, err } = await run("apply -f -", "namespaces: { risky: { eviction: lru } }");
+  expect(out).toMatch(/risky\n +eviction: none → lru\n +ttl_max: 1h → none\napplied/);
+  expect(err).toContain("keeping max_bytes_pct=100");
+});
+
+it("never prunes the caller", async () => {
+  await run("apply -f -", "users: { ops: { admin: '*' } }");
+  const { err } = await run("apply --prune --force -f -", "users: {}", "ops");
+  expect(err).toContain("not pruning ops");
+  const { out } = await run("user list", "", "ops");
+  expect([out.includes("ops"), out.includes("shop")]).toEqual([true, false]);
+});

@@ -38,14 +38,18 @@ export function applyPolicy(draft: Draft, command: ApplyPolicy): CommandResult {
   return refusal === undefined ? done(draft) : refused(draft, refusal.code, refusal.message);
 }
 
+export function isUnevictable({ eviction }: NamespaceConfig): boolean {
+  return eviction === "none" || isVolatile(eviction);
+}
+
+/** Whether a namespace may hold data that exists nowhere else. */
+export function isIrreplaceable(config: NamespaceConfig): boolean {
+  return isUnevictable(config) || config.writePolicy === "write_behind";
+}
+
 /** The namespaces whose items the policy would discard although they may be irreplaceable. */
 export function endangeredBy(command: ApplyPolicy, namespaces: Namespaces): NamespaceRecord[] {
-  const unevictable = prunedBy(command, namespaces).filter(
-    ({ config }) =>
-      config.eviction === "none" ||
-      isVolatile(config.eviction) ||
-      config.writePolicy === "write_behind",
-  );
+  const unevictable = prunedBy(command, namespaces).filter(({ config }) => isIrreplaceable(config));
   const remapped = command.namespaces.flatMap(({ name, config }) => {
     const present = namespaces.get(name);
     return present !== undefined && present.config.oneSlot !== config.oneSlot ? [present] : [];

@@ -12,11 +12,17 @@ import { settingTexts } from "./setting-values.js";
 export type PolicyOptions = AdminOptions & {
   /**
    * Deletes the namespaces and users that the policy's sections do not list, except `default`,
-   * automatically created namespaces and `admin`. Default: false.
+   * automatically created namespaces, `admin`, the caller and the last administrators.
+   * Default: false.
    */
   readonly prune?: boolean | undefined;
-  /** Prunes unevictable namespaces even if they hold items. Default: false. */
+  /**
+   * Prunes unevictable namespaces even if they hold items, and resets omitted settings even if that
+   * can lose data. Default: false.
+   */
   readonly force?: boolean | undefined;
+  /** Called for each setting or user that stays although the policy omits it. */
+  readonly onWarning?: ((message: string) => void) | undefined;
 };
 
 /** Available as `client.admin.policy`. Requires `operator` on `*`, or `admin` for users. */
@@ -44,6 +50,7 @@ export class PolicyAdmin {
   /** Returns what {@link apply} would change, or rejects as it would. */
   async diff(policy: Policy, options: PolicyOptions = {}): Promise<readonly PolicyChange[]> {
     const reply = await this.#calls.retried(admin.diffPolicy, requestOf(policy, options), options);
+    for (const warning of reply.warnings) options.onWarning?.(warning);
     return (reply.changes as PolicyChange[]).map(({ kind, name, action, fields }) => {
       return {
         kind,
@@ -56,6 +63,7 @@ export class PolicyAdmin {
 
   /** Applies the whole policy as one linearizable change, or nothing. Idempotent. */
   async apply(policy: Policy, options: PolicyOptions = {}): Promise<ChangeView> {
+    if (options.onWarning !== undefined) await this.diff(policy, options);
     return this.#calls.submit(admin.applyPolicy, requestOf(policy, options), options);
   }
 }

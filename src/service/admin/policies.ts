@@ -23,20 +23,28 @@ import {
 } from "./admin-service.js";
 import type { ChangesEverywhere } from "./changes-everywhere.js";
 import type { ClusterAdmin } from "./cluster-admin.js";
+import { keepAccess, keepRiskySettings } from "./policy-safeguards.js";
 
 export type PolicyRequest = {
   readonly policy: Policy;
   readonly prunesNamespaces: boolean;
   readonly prunesUsers: boolean;
-  /** Prunes unevictable namespaces even if they hold items. */
+  /** Prunes unevictable namespaces even if they hold items, and resets all omitted settings. */
   readonly force: boolean;
+  /** undefined = the cluster does not authenticate its clients. */
+  readonly caller: string | undefined;
 };
 
-type Plan = {
+export type PolicyDiff = {
+  readonly changes: readonly PolicyChange[];
+  /** What stays although the policy omits it. */
+  readonly warnings: readonly string[];
+};
+
+type Plan = PolicyDiff & {
   readonly command: ApplyPolicy;
   /** The cluster settings that change. */
   readonly settings: SettingsChange;
-  readonly changes: readonly PolicyChange[];
 };
 
 type Respond<T> = (result: T | CacheError) => void;
@@ -62,11 +70,9 @@ export class Policies {
     this.#read(deadline, respond, (state) => respond(policyOf(state)));
   }
 
-  diff(request: PolicyRequest, deadline: Instant, respond: Respond<readonly PolicyChange[]>): void {
+  diff(request: PolicyRequest, deadline: Instant, respond: Respond<PolicyDiff>): void {
     this.#read(deadline, respond, (state) => {
-      this.#prepare(request, state, { deadline, dryRun: true }, (plan) => {
-        respond(plan instanceof CacheError ? plan : plan.changes);
-      });
+      this.#prepare(request, state, { deadline, dryRun: true }, respond);
     });
   }
 
@@ -144,14 +150,26 @@ function planOf(request: PolicyRequest, state: ControlState): Plan | CacheError 
   if ((policy.namespaces?.length ?? 0) > namespacesMax || (policy.users?.length ?? 0) > usersMax) {
     return invalid([`a policy can have at most ${namespacesMax} namespaces and ${usersMax} users`]);
   }
-  const { problems, ...parsed } = parsePolicy(policy);
-  if (problems.length > 0) return invalid(problems);
+  const { namespaces = [], users = [] } = policy;
+  const kept = request.force ? undefined : keepRiskySettings(namespaces, state.namespaces);
+  const spared = prunesUsers ? keepAccess(users, state.users, request.caller) : undefined;
+  const warnings = [...(kept?.warnings ?? []), ...(spared?.warnings ?? [])];
+  const { problems, ...parsed } = parsePolicy({
+    ...policy,
+    namespaces: kept?.entries ?? namespaces,
+    users: spared?.entries ?? users,
+  });
+  // A kept setting may conflict with one that the policy changes.
+  if (problems.length > 0) return invalid([...problems, ...warnings]);
   const pruning = { prunesNamespaces, prunesUsers, discards: [] };
   const declared: ApplyPolicy = { kind: "apply-policy", ...parsed, ...pruning };
   const discards = endangeredBy(declared, state.namespaces).map(({ id }) => id);
   const command = { ...declared, discards };
   const after = rehearsed(state, command);
-  if (after instanceof CacheError) return after;
+  if (after instanceof CacheError) {
+    const message = [after.message, ...warnings].slice(0, problemsMax).join("; ");
+    return new CacheError(after.code, message);
+  }
   // Automatic sizes are known only now.
   const conflicts = [...after.state.namespaces.values()]
     .filter(({ version }) => version > state.appliedIndex)
@@ -160,7 +178,7 @@ function planOf(request: PolicyRequest, state: ControlState): Plan | CacheError 
     );
   if (conflicts.length > 0) return invalid(conflicts);
   const settings = differingSettings(parsed.settings, state.settings);
-  return { command, settings, changes: policyChanges(state, after.state) };
+  return { command, settings, warnings, changes: policyChanges(state, after.state) };
 }
 
 function invalid(problems: readonly string[]): CacheError {

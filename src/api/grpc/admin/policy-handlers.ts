@@ -23,19 +23,25 @@ export function policyHandlers(
         });
       },
     ),
-    diffPolicy: unary<cache.v1.ApplyPolicyRequest, object>(context, (request, deadline, reply) => {
-      policies.diff(requestOf(request), deadline, (changes) => {
-        if (changes instanceof CacheError) reply.fail(changes);
-        else reply.ok({ changes });
-      });
-    }),
+    diffPolicy: unary<cache.v1.ApplyPolicyRequest, object>(
+      context,
+      (request, deadline, reply, caller) => {
+        policies.diff(requestOf(request, caller.name), deadline, (diff) => {
+          if (diff instanceof CacheError) reply.fail(diff);
+          else reply.ok({ changes: diff.changes, warnings: diff.warnings });
+        });
+      },
+    ),
     applyPolicy: changeHandler<cache.v1.ApplyPolicyRequest>(context, (request, terms, respond) => {
-      policies.apply(requestOf(request), terms, respond);
+      policies.apply(requestOf(request, terms.by), terms, respond);
     }),
   };
 }
 
-function requestOf(request: cache.v1.ApplyPolicyRequest): PolicyRequest {
+function requestOf(
+  request: cache.v1.ApplyPolicyRequest,
+  caller: string | undefined,
+): PolicyRequest {
   const { policy, pruneNamespaces, pruneUsers, force } = request;
   if (!policy) throw refusal("policy is required");
   const namespaces = policy.namespaces as cache.v1.PolicyNamespace[];
@@ -47,5 +53,6 @@ function requestOf(request: cache.v1.ApplyPolicyRequest): PolicyRequest {
     prunesNamespaces: pruneNamespaces,
     prunesUsers: pruneUsers,
     force,
+    caller,
   };
 }

@@ -1,0 +1,113 @@
+// Completes a policy before it is applied, so that omitting something from the file neither loses
+// data nor locks the administrators out.
+
+import { isIrreplaceable, isUnevictable } from "../../control/commands/policy.js";
+import type { ControlState } from "../../control/state/control-state.js";
+import {
+  defaultNamespaceConfig,
+  defaultNamespaceName,
+  type NamespaceConfig,
+  newNamespaceConfig,
+} from "../../model/namespace-config.js";
+import { canonicalName, configFromApi, configTexts } from "../../model/namespace-schema.js";
+import type { PolicyNamespace, PolicyUser, SettingTexts } from "../../model/policy.js";
+import { adminName, type Users } from "../../model/user.js";
+
+export type Safeguarded<T> = {
+  readonly entries: readonly T[];
+  readonly warnings: readonly string[];
+};
+
+const defaults = configTexts(newNamespaceConfig);
+
+/** Adds the present values of omitted settings whose reset could lose data. */
+export function keepRiskySettings(
+  declared: readonly PolicyNamespace[],
+  namespaces: ControlState["namespaces"],
+): Safeguarded<PolicyNamespace> {
+  const warnings: string[] = [];
+  const databases = new Set(
+    declared
+      .flatMap(({ settings }) => Object.entries(settings))
+      .flatMap(([field, text]) => (canonicalName(field) === "redis_db" ? text : [])),
+  );
+  const entries = declared.map(({ name, settings }) => {
+    const present = namespaces.get(name)?.config;
+    if (present === undefined) return { name, settings };
+    const texts = configTexts(present);
+    const completed = { ...settings };
+    const given = givenSettings(settings);
+    // The policy moves its database to another namespace.
+    if (databases.has(texts["redis_db"] ?? "")) given.add("redis_db");
+    for (const field of riskySettings(name, present)) {
+      const text = texts[field] ?? "";
+      if (given.has(field) || text === defaults[field]) continue;
+      completed[field] = text;
+      warnings.push(
+        `namespaces.${name}: keeping ${field}=${text}, since resetting it could lose data; ` +
+          "set it in the policy, or use --force",
+      );
+    }
+    return { name, settings: completed };
+  });
+  return { entries, warnings };
+}
+
+/** The settings that a namespace names, or determines through another one. */
+function givenSettings(settings: SettingTexts): Set<string> {
+  const given = new Set<string>();
+  for (const [field, text] of Object.entries(settings)) {
+    const name = canonicalName(field);
+    const parsed = configFromApi({ [field]: text }, defaultNamespaceConfig);
+    given.add(name);
+    if (name === "max_bytes") given.add("max_bytes_pct");
+    if (parsed.ok && parsed.config.maxBytesPct > 0) given.add("max_bytes");
+    if (parsed.ok && parsed.config.trustedOutageAuto) given.add("trusted_outage");
+  }
+  return given;
+}
+
+function riskySettings(name: string, config: NamespaceConfig): string[] {
+  // Without these, items become unreachable, or writes no longer reach the database.
+  const risky = ["redis_db", "one_slot", "write_policy"];
+  if (config.writePolicy !== "cache") risky.push("origin");
+  if (isUnevictable(config)) risky.push("eviction", "durable", "on_loss");
+  if (isIrreplaceable(config)) risky.push("write_concern", "min_in_sync", "trusted_outage");
+  // `default` resets to an automatic size, which may be smaller than a fixed one too.
+  if (config.maxBytesPct > 0 && name !== defaultNamespaceName) risky.push("max_bytes_pct");
+  if (config.maxBytesPct === 0 && config.maxBytes > newNamespaceConfig.maxBytes)
+    risky.push("max_bytes");
+  return risky;
+}
+
+/** Adds the unlisted users that pruning must spare: the caller, and the last administrators. */
+export function keepAccess(
+  declared: readonly PolicyUser[],
+  users: Users,
+  caller: string | undefined,
+): Safeguarded<PolicyUser> {
+  const listed = new Set([adminName, ...declared.map(({ name }) => name)]);
+  const unlisted = [...users.values()].filter(({ name }) => !listed.has(name));
+  // The built-in user may have no credentials left, and a new user has none yet.
+  const canSignIn = (name: string): boolean =>
+    name === caller ||
+    users.get(name)?.tokens.some(({ expiresAt }) => expiresAt === undefined) === true;
+  const remaining = [...declared, ...unlisted.filter(({ name }) => name === caller)];
+  const hasAdministrator =
+    canSignIn(adminName) || remaining.some((user) => isAdministrator(user) && canSignIn(user.name));
+  const spared = unlisted.filter(
+    (user) => user.name === caller || (!hasAdministrator && isAdministrator(user)),
+  );
+  return {
+    entries: [...declared, ...spared.map(({ name, grants }) => ({ name, grants }))],
+    warnings: spared.map(({ name }) => {
+      const reason =
+        name === caller ? "it is the caller" : "no other administrator has a permanent token";
+      return `users: not pruning ${name}, since ${reason}`;
+    }),
+  };
+}
+
+function isAdministrator({ grants }: PolicyUser): boolean {
+  return grants.some(({ role, namespaces }) => role === "admin" && namespaces === "*");
+}
