@@ -27,6 +27,7 @@ import { argument, type RegisterVerb } from "../verb.js";
 type FromOptions = Pick<ImportOptions, "databases" | "ca" | "cert" | "key"> & {
   readonly follow?: boolean;
   readonly replace?: boolean;
+  readonly allowIncomplete?: boolean;
 };
 type Forced = { readonly force?: boolean };
 
@@ -45,6 +46,7 @@ export function addImport(program: Command, register: RegisterVerb): void {
     .option("--follow", "live migration: keep both sides in sync until `import finish`")
     .option("--databases <numbers>", "e.g. 0,2 (default: from the URL, or all)", numbers)
     .option("--replace", "overwrite keys that already exist in the cluster")
+    .option("--allow-incomplete", "accept an AOF base file, and keys evicted during the import")
     .option("--ca <file>", "CA certificate for verifying the source server")
     .option("--cert <file>", "client certificate for the source server (mTLS)")
     .option("--key <file>", "private key for --cert");
@@ -91,6 +93,9 @@ async function run(context: Context, source: string, given: FromOptions): Promis
     throw new UsageError(`"${source}" is neither a file nor a URL such as redis://host:6379`);
   }
   if (follow && replaces) throw new UsageError("--replace cannot be combined with --follow");
+  if (follow && given.allowIncomplete) {
+    throw new UsageError("--allow-incomplete cannot be combined with --follow");
+  }
   const password = context.terminal.env["REDISCLI_AUTH"] || undefined;
   const options = { ...rest, url: source, password, namespace: context.options.namespace };
   const cluster = clusterOf(await context.connected());
@@ -106,9 +111,11 @@ async function run(context: Context, source: string, given: FromOptions): Promis
   const work = isServer ? importServer(options, parts) : importFile(source, options, parts);
   const reports = await work.finally(() => progress?.[Symbol.dispose]());
   context.emit(reports, () => reportText(reports));
-  return reports.some(({ skipped, missing }) => skipped + missing > 0)
-    ? exitCodes.failed
-    : exitCodes.ok;
+  if (!given.allowIncomplete && reports.some(({ missing }) => missing > 0)) {
+    context.note("cachectl: imported keys were evicted; use --allow-incomplete to accept that");
+    return exitCodes.failed;
+  }
+  return reports.some(({ skipped }) => skipped > 0) ? exitCodes.failed : exitCodes.ok;
 }
 
 function reportText(reports: readonly DatabaseReport[]): string {

@@ -12,7 +12,7 @@ import { type KeyContent, NotCopyable, type Part, partBytesMax, sizeOf } from ".
 import { readKey } from "./key-reader.js";
 import { isPassing, writeKey } from "./key-writer.js";
 import { oldAddressOf } from "./old-address.js";
-import { RdbFile } from "./rdb/rdb-file.js";
+import { RdbFile, type RdbOptions } from "./rdb/rdb-file.js";
 import type { RedisServer } from "./redis-server.js";
 import { SourceCatalog } from "./source-catalog.js";
 
@@ -77,10 +77,10 @@ export async function importServer(
 /** @throws {CacheError} INVALID_ARGUMENT when the file is damaged; nothing was imported then */
 export async function importFile(
   path: string,
-  choice: DatabaseChoice,
+  choice: DatabaseChoice & RdbOptions,
   parts: SingleImportParts,
 ): Promise<DatabaseReport[]> {
-  using file = await RdbFile.open(path);
+  using file = await RdbFile.open(path, choice);
   const databases = choice.databases ?? [...file.counts.keys()];
   using intake = await Intake.open(databases, choice, parts);
   intake.begin(databases.map((database) => file.counts.get(database) ?? 0));

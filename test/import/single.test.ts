@@ -6,6 +6,7 @@ import { gzipSync } from "node:zlib";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { RdbFile } from "../../src/importer/rdb/rdb-file.js";
 import { cachectl, cachectlJson } from "../cli/run-cachectl.js";
+import { eventually } from "../eventually.js";
 import { type RedisNode, startRedisNode } from "../redis/redis-node.js";
 import { freePort } from "../support/port-block.js";
 import { hasRedis7, RedisProcess, redisPrograms } from "../support/redis-server.js";
@@ -109,14 +110,22 @@ describe.skipIf(!hasRedis7())("a single import (needs redis-server 7 or newer)",
     }
   });
 
-  it("rejects the base file of an AOF", async () => {
+  it("imports the base file of an AOF only with --allow-incomplete", async () => {
     await using old = await RedisProcess.start({ flags: ["--appendonly", "yes"] });
+    const theirs = old.client();
+    await theirs.set("in-base", "1");
+    await theirs.bgrewriteaof();
     const folder = join(old.folder, "appendonlydir");
+    await eventually(() => expect(readdirSync(folder)).not.toContain("appendonly.aof.1.base.rdb"));
+    await theirs.set("later", "2");
     const base = readdirSync(folder).find((name) => name.endsWith(".rdb")) ?? "";
     expect(await run(join(folder, base))).toMatchObject({
       code: 1,
-      err: expect.stringContaining("base of an append-only file"),
+      err: expect.stringMatching(/base of an append-only file.*--allow-incomplete/),
     });
+    expect(await door.client().get("in-base")).toBeNull();
+    expect(await run(join(folder, base), "--allow-incomplete")).toMatchObject({ code: 0 });
+    expect(await door.client().mget("in-base", "later")).toEqual(["1", null]);
   });
 
   it.each(["+dump", "-dump"])(
@@ -163,11 +172,13 @@ describe.skipIf(!hasRedis7())("a single import (needs redis-server 7 or newer)",
       door.endpoint,
     ]);
     for (const source of [old.url, await saved(old)]) {
-      const { code, out } = await run(source, "-n", "small");
+      const { code, out, err } = await run(source, "-n", "small");
       expect([code, out]).toEqual([
         1,
         expect.stringMatching(/\d+ source keys are not in the cluster/),
       ]);
+      expect(err).toContain("--allow-incomplete");
+      expect(await run(source, "-n", "small", "--allow-incomplete")).toMatchObject({ code: 0 });
     }
   });
 

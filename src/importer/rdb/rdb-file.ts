@@ -18,8 +18,13 @@ const opcodes = { expiresMs: 252, expiresSeconds: 253, database: 254, end: 255 }
 const checksumSince = 5;
 const otherWay = "load it into the server that wrote it, then import from that server";
 
+export type RdbOptions = {
+  /** Reads the base of an append-only file, without the changes that follow it. */
+  readonly allowIncomplete?: boolean | undefined;
+};
+
 /** What says nothing about the keys, by its opcode. */
-const skips: Readonly<Record<number, (input: RdbInput) => unknown>> = {
+const skips: Readonly<Record<number, (input: RdbInput, options: RdbOptions) => unknown>> = {
   // A slot's sizes.
   244: (input) => [input.length(), input.length(), input.length()],
   // A library of functions.
@@ -46,18 +51,18 @@ export class RdbFile implements Disposable {
    * Reads the whole file once, so that a damaged one imports nothing.
    * @throws {CacheError} INVALID_ARGUMENT naming the file, the place and the cause
    */
-  static async open(path: string): Promise<RdbFile> {
+  static async open(path: string, options: RdbOptions = {}): Promise<RdbFile> {
     let file: RdbFile | undefined;
     let input: RdbInput | undefined;
     try {
       file = new RdbFile(await fileSource(path));
       input = new RdbInput(file.#source);
-      const keys = keysIn(input);
+      const keys = keysIn(input, options);
       let next = keys.next();
       for (; next.done !== true; next = keys.next()) {
         file.counts.set(next.value.database, 1 + (file.counts.get(next.value.database) ?? 0));
       }
-      if (next.value >= checksumSince) demandChecksum(input);
+      if (next.value >= checksumSince) demandChecksum(input, options);
       return file;
     } catch (error) {
       const suffix = (input?.offset ?? 0) > headBytes ? ` at byte ${input?.offset}` : "";
@@ -67,7 +72,8 @@ export class RdbFile implements Disposable {
   }
 
   keys(): Iterable<RdbKey> {
-    return keysIn(new RdbInput(this.#source));
+    // `open` has checked the file.
+    return keysIn(new RdbInput(this.#source), { allowIncomplete: true });
   }
 
   [Symbol.dispose](): void {
@@ -89,7 +95,7 @@ function headOf(input: RdbInput): { readonly maker: Maker; readonly version: num
 }
 
 /** Returns the version of the format. */
-function* keysIn(input: RdbInput): Generator<RdbKey, number> {
+function* keysIn(input: RdbInput, options: RdbOptions): Generator<RdbKey, number> {
   const { maker, version } = headOf(input);
   let database = 0;
   let expiresAt: number | undefined;
@@ -97,7 +103,7 @@ function* keysIn(input: RdbInput): Generator<RdbKey, number> {
     if (type === opcodes.database) database = input.length();
     else if (type === opcodes.expiresMs) expiresAt = input.time();
     else if (type === opcodes.expiresSeconds) expiresAt = 1000 * input.bytes(4).readUInt32LE();
-    else if (skips[type] !== undefined) skips[type]?.(input);
+    else if (skips[type] !== undefined) skips[type]?.(input, options);
     else {
       const reader = valueReaderOf(type, maker);
       if (reader === undefined) {
@@ -118,11 +124,13 @@ function* keysIn(input: RdbInput): Generator<RdbKey, number> {
 }
 
 /** The base of an append-only file still has the keys that were changed or deleted since. */
-function checkProperty(input: RdbInput): void {
+function checkProperty(input: RdbInput, { allowIncomplete }: RdbOptions): void {
   const [name, value] = [String(input.string()), String(input.string())];
-  if (!/^aof-(?:base|preamble)$/.test(name) || value === "0") return;
+  if (allowIncomplete || !/^aof-(?:base|preamble)$/.test(name) || value === "0") return;
   const cause = "this is the base of an append-only file (AOF), which lacks all later changes";
-  throw new DamagedFile(`${cause}; start a server on the complete AOF, then import from that`);
+  throw new DamagedFile(
+    `${cause}; import from a server with the complete AOF, or use --allow-incomplete`,
+  );
 }
 
 function skipRest(parts: Iterator<Part>): void {
@@ -133,7 +141,7 @@ function skipRest(parts: Iterator<Part>): void {
   }
 }
 
-function demandChecksum(input: RdbInput): void {
+function demandChecksum(input: RdbInput, { allowIncomplete }: RdbOptions): void {
   const end = input.offset;
   const written = input.bytes(8).readBigUInt64LE();
   // A server with `rdbchecksum no` writes none.
@@ -141,9 +149,10 @@ function demandChecksum(input: RdbInput): void {
     throw new DamagedFile("checksum mismatch; the file is corrupt");
   }
   // Its keys may have been changed or deleted by what follows.
-  if (input.offset < input.size && "*#".includes(input.bytes(1).toString())) {
+  if (!allowIncomplete && input.offset < input.size && "*#".includes(input.bytes(1).toString())) {
     throw new DamagedFile(
-      `the RDB data is followed by append-only file (AOF) commands; ${otherWay}`,
+      "the RDB data is followed by append-only file (AOF) commands; " +
+        `${otherWay}, or use --allow-incomplete`,
     );
   }
 }
