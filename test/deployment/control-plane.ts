@@ -148,6 +148,13 @@ export class ControlPlane implements AsyncDisposable {
     return (await promisify(execFile)(path, all, { cwd: home, env: this.#env })).stdout;
   }
 
+  /** The same for a shell script that passes its last arguments to kubectl. */
+  async runScript(path: string, args: readonly string[]): Promise<string> {
+    const env = { ...this.#env, PATH: `${bin}:${this.#env.PATH}` };
+    const all = [path, ...args, `--kubeconfig=${this.#kubeconfig}`];
+    return (await promisify(execFile)("sh", all, { cwd: home, env })).stdout;
+  }
+
   /** Returns a directory with a service account's token and ca.crt, as pods mount it. */
   async account(namespace: string, name: string): Promise<string> {
     const path = `/api/v1/namespaces/${namespace}/serviceaccounts/${name}/token`;
@@ -202,6 +209,11 @@ export class Release {
 
   kubectl(...args: string[]): Promise<string> {
     return this.plane.run("kubectl", ["--namespace", this.namespace, ...args]);
+  }
+
+  waitForUpdate(seconds: number): Promise<string> {
+    const args = ["cache", `${seconds}`, "--namespace", this.namespace];
+    return this.plane.runScript("ops/kubernetes/wait-for-update.sh", args);
   }
 
   async scale(replicas: number): Promise<void> {

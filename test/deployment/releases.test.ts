@@ -92,6 +92,13 @@ describe.skipIf(!hasKubernetes)("a release (needs Helm 4 and KUBERNETES_BIN)", (
     await release.report("cache-2", "ready");
     await step();
     await untilImages("new", "new", "new");
+    await expect(release.waitForUpdate(0)).rejects.toThrow("timed out");
+    const waiting = release.waitForUpdate(300);
+    await release.report("cache-1", "ready");
+    expect(await waiting).toContain("3 of 3 pods updated, 3 of 3 ready");
+    // All pods are ready, but outdated.
+    await release.upgrade("--set=image=newer");
+    await expect(release.waitForUpdate(1)).rejects.toThrow("timed out");
   });
 
   it("keeps a manual scale until `replicas` changes, and keeps its volume size", async () => {
