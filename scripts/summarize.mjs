@@ -1,11 +1,20 @@
 // Evaluates vitest's JSON results. `--failed FILE` prints the test files that may run a second time,
 // one per line. `STEPS NAME…` lists the failed steps in the file STEPS and all failed tests, prints
-// "N passed, N failed" for the named runs, and exits with 1 if anything failed.
-import { readFileSync } from "node:fs";
+// "N passed, N failed" for the named runs, and exits with 1 if anything failed. A test that was
+// skipped, and ran nowhere else, counts as failed unless it is listed below.
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
 
 /** With more than this, something is broken, and a second run only takes time. */
 const maxFilesAgain = 8;
+
+/** The tests that may be skipped, as "file > name". */
+const permittedSkips = [
+  // It needs a Node.js without zstd.
+  /^test\/sdk\/compression\.test\.ts > says that this Node\.js has no zstd/,
+  // Public traces are not part of the repository.
+  ...(existsSync("../shared/traces") ? [] : [/^test\/cache\/(?:(?:order-)?hit-ratio|curve)\./]),
+];
 
 function readFiles(path) {
   try {
@@ -55,6 +64,25 @@ function filesOfRun(name) {
   return readFiles(`${name}.json`)?.map((file) => secondOf.get(file.name) ?? file);
 }
 
+/** Considers all results in a folder: some tests run only with the newer PostgreSQL. */
+function unexpectedSkips(folder) {
+  const files = readdirSync(folder)
+    .filter((name) => name.endsWith(".json"))
+    .flatMap((name) => readFiles(join(folder, name)) ?? []);
+  const [skipped, ran] = [new Set(), new Set()];
+  for (const file of files) {
+    for (const { status, fullName } of file.assertionResults) {
+      const test = `${relative(process.cwd(), file.name)} > ${fullName}`;
+      if (status === "passed" || status === "failed") ran.add(test);
+      // A failed hook skips its tests, and is reported already.
+      else if (file.status !== "failed") skipped.add(test);
+    }
+  }
+  return [...skipped].filter(
+    (test) => !ran.has(test) && !permittedSkips.some((one) => one.test(test)),
+  );
+}
+
 if (process.argv[2] === "--failed") {
   const failed = (readFiles(process.argv[3]) ?? []).filter((file) => failuresOf(file).length > 0);
   if (failed.length <= maxFilesAgain && failed.every(mayRunAgain)) {
@@ -72,6 +100,7 @@ if (process.argv[2] === "--failed") {
     if (files === undefined) return runs.has(name) ? `${name}: no results` : name;
     return steps.includes(name) ? `${name}: an error outside of any test` : [];
   });
+  failures.push(...unexpectedSkips(dirname(stepsFile)).map((test) => `skipped: ${test}`));
   for (const failure of failures) console.log(`FAILED ${failure}`);
   const files = [...runs.values()].flatMap((run) => run ?? []);
   const passed = files.reduce((sum, file) => sum + passesOf(file), 0);

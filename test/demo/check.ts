@@ -1,5 +1,5 @@
-// `npm run check:demos`: runs every demo of package.json briefly, and exits with 0 when each comes
-// to its end. Targets are not judged, since short runs beside each other measure nothing.
+// `npm run check:demos`: runs every demo of package.json briefly, and exits with 0 when all are
+// correct. Speed targets are not judged, since short runs beside each other measure nothing.
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -9,6 +9,7 @@ import { join } from "node:path";
 import { removeOnExit } from "../support/command-line.js";
 import { home } from "../support/machine.js";
 import { PortBlock } from "../support/port-block.js";
+import { exitCodes, passes } from "./verdict.js";
 
 const folder = mkdtempSync(join(tmpdir(), "holdfast-demos-"));
 removeOnExit(folder);
@@ -27,12 +28,10 @@ const shortRuns: Readonly<Record<string, readonly string[]>> = {
 };
 const concurrency = 2;
 const demoMsMax = 300_000;
-/** The exit codes of a demo that missed a target, and of one that lacks PostgreSQL or Redis. */
-const missedCode = 1;
-const skippedCode = 3;
+const maySkip = !process.env["CI"];
 
-/** Whether the demo came to its end. */
-async function run(name: string, script: string, args: readonly string[]): Promise<boolean> {
+/** Returns the demo's exit code. */
+async function run(name: string, script: string, args: readonly string[]): Promise<number | null> {
   await using ports = await PortBlock.reserve(5);
   const began = performance.now();
   const program = script.split(" ").at(-1) ?? "";
@@ -45,14 +44,12 @@ async function run(name: string, script: string, args: readonly string[]): Promi
     });
   }
   const [code] = await once(child, "close");
-  // An exception has the exit code of a missed target, but leaves no result.
-  const hasResult = args.includes("--json") && /^\{.*\}$/m.test(printed.stdout);
-  const ok = code === 0 || code === skippedCode || (code === missedCode && hasResult);
+  const ok = passes(code, { maySkip });
   const seconds = ((performance.now() - began) / 1000).toFixed(1);
-  const note = code === skippedCode ? `, skipped: ${printed.stderr.trim()}` : "";
+  const note = code === exitCodes.skipped ? `, skipped: ${printed.stderr.trim()}` : "";
   console.log(`${ok ? "✓" : "✗"} ${seconds.padStart(5)} s  ${name}${note}`);
   if (!ok) console.log(`${printed.stdout}${printed.stderr}exit code ${code}`);
-  return ok;
+  return code;
 }
 
 const { scripts }: { scripts: Record<string, string> } = JSON.parse(
@@ -64,10 +61,19 @@ const chosen = process.argv.slice(2);
 const waiting = Object.entries(shortRuns)
   .filter(([name]) => chosen.length === 0 || chosen.includes(name))
   .values();
+const disrupted: string[] = [];
 await Promise.all(
   Array.from({ length: concurrency }, async () => {
     for (const [name, args] of waiting) {
-      if (!(await run(name, scripts[name] ?? "", args))) process.exitCode = 1;
+      const code = await run(name, scripts[name] ?? "", args);
+      if (code === exitCodes.disrupted) disrupted.push(name);
+      else if (!passes(code, { maySkip })) process.exitCode = 1;
     }
   }),
 );
+// The other demo may have starved it. Wrong data gets no second run.
+for (const name of disrupted) {
+  console.log(`needed a second run: ${name}`);
+  const code = await run(name, scripts[name] ?? "", shortRuns[name] ?? []);
+  if (!passes(code, { maySkip })) process.exitCode = 1;
+}

@@ -108,10 +108,11 @@ async function demo(): Promise<void> {
   world.kill(home);
   const again = await us.ask("awaitWrites", { keys: ["another"] });
   const kept = await ap.ask("count", { keys: [key], value: "12 €" });
+  if (kept !== 1) throw new Error("ap has lost the row");
   tell(
     facts([
       ["us", `writes again after ${Math.round(again - killedAt)} ms`],
-      ["ap", kept === 1 ? "still reads 12 €" : "has lost the row"],
+      ["ap", "still reads 12 €"],
     ]),
   );
 }

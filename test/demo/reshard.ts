@@ -12,6 +12,7 @@ import { BenchCluster } from "../support/cluster.js";
 import { say } from "../support/command-line.js";
 import { type Summary, summarize } from "../support/samples.js";
 import { ShardLoad } from "../support/shard-load.js";
+import { verdictOf } from "./verdict.js";
 
 /** The cost of one step for the clients. */
 type Step = {
@@ -202,13 +203,15 @@ async function main(): Promise<void> {
   });
   const result = await demo(Number(values["base-port"]), values.quick);
   const { steps, lost, hitRatio } = result;
-  const isMet =
-    lost === 0 &&
-    steps.every(({ errors, writePauseMs: { p99 } }) => errors === 0 && p99 <= pauseTargetMs) &&
-    hitRatio.before - hitRatio.during <= hitTarget;
-  if (values.json) process.stdout.write(`${JSON.stringify(result)}\n`);
-  else process.stdout.write(isMet ? "clients noticed nothing\n" : "a target was missed\n");
-  process.exit(isMet ? 0 : 1);
+  const verdict = verdictOf({
+    isCorrect: lost === 0,
+    isDisrupted: steps.some(({ errors }) => errors > 0),
+    meetsTargets:
+      steps.every(({ writePauseMs }) => writePauseMs.p99 <= pauseTargetMs) &&
+      hitRatio.before - hitRatio.during <= hitTarget,
+  });
+  process.stdout.write(values.json ? `${JSON.stringify(result)}\n` : verdict.text);
+  process.exit(verdict.code);
 }
 
 main().catch((error: unknown) => {

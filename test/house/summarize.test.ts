@@ -24,11 +24,17 @@ function summary(failedSteps: readonly string[], runs: Readonly<Record<string, F
   return `${stdout.trimEnd()}, exit ${status}`;
 }
 
-const short = { a: ["passed", "passed", "skipped"] };
+const short = { a: ["passed", "passed"] };
 const long = { b: ["passed", "failed"] };
 
 it("counts the tests of both runs", () => {
   expect(summary([], { short, long: { b: ["passed"] } })).toBe("3 passed, 0 failed, exit 0");
+});
+
+it.each(["skipped", "pending", "todo"])("fails a %s test unless another run has it", (status) => {
+  const runs = { short, long: { b: [status] } };
+  expect(summary([], runs)).toBe("FAILED skipped: b > test 0\n2 passed, 1 failed, exit 1");
+  expect(summary([], { ...runs, repeat: { b: ["passed"] } })).toBe("2 passed, 0 failed, exit 0");
 });
 
 it("forgives a file that passes at its second run, and names it", () => {

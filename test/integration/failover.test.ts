@@ -1,21 +1,20 @@
 // kill -9 of a node under load, as an operator would see it: nothing acknowledged is lost, the
 // history explains it, and the node comes back into its own.
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
-import { gunzipSync } from "node:zlib";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { Random } from "../../src/base/random.js";
 import { type HistoryView, type LossView, text } from "../../src/sdk/index.js";
 import { cachectlJson } from "../cli/run-cachectl.js";
 import { eventually } from "../eventually.js";
 import { RealCluster } from "../support/real-cluster.js";
+import { zipf } from "../support/traces/draws.js";
 import { LedgerLoad } from "./ledger-load.js";
 
 /** All are read after every death. HOLDFAST_LOAD_KEYS=100000 runs the load at its full size. */
 const keys = Number(process.env["HOLDFAST_LOAD_KEYS"] ?? 8000);
 
-const trace = fileURLToPath(new URL("../../../shared/traces/lirs-sprite.txt.gz", import.meta.url));
-const tracePrefix = 60_000;
+const traceLength = 60_000;
 
 let cluster: RealCluster;
 beforeAll(async () => {
@@ -153,18 +152,17 @@ describe("kill -9 during an in-sync load", () => {
   });
 });
 
-/** The beginning of the trace as a file of its own. */
-function traceBeginning(): string {
-  const lines = gunzipSync(readFileSync(trace)).toString("latin1").split("\n");
+/** Writes a trace with a skewed key distribution, and returns its path. */
+function writeTrace(): string {
+  const keyNumbers = Array.from({ length: traceLength }, zipf(new Random(1), 8000, 0.8));
   const path = join(cluster.data, "trace.txt");
-  writeFileSync(path, `${lines.slice(0, tracePrefix).join("\n")}\n`, "latin1");
+  writeFileSync(path, `${keyNumbers.join("\n")}\n`);
   return path;
 }
 
 describe("kill -9 during a replay", () => {
-  it("goes on with the trace, and no request fails for good", async (context) => {
-    if (!existsSync(trace)) context.skip(`no trace at ${trace}: the replay is not tested`);
-    const file = traceBeginning();
+  it("goes on with the trace, and no request fails for good", async () => {
+    const file = writeTrace();
     await giveShards((await pick("follower")).id, 4);
     const victim = await pick("follower");
     expect(victim.led.length).toBeGreaterThanOrEqual(4);
@@ -184,7 +182,7 @@ describe("kill -9 during a replay", () => {
     console.info(`replay over the death of ${victim.id}: ${JSON.stringify(json)}`);
     expect(code, err).toBe(0);
     const { requests, errors, hitRatio, longestErrorMs } = json as Record<string, number>;
-    expect(requests).toBe(tracePrefix);
+    expect(requests).toBe(traceLength);
     expect(errors).toBe(0);
     expect(hitRatio).toBeGreaterThan(0.1);
     expect(longestErrorMs).toBeGreaterThan(0);

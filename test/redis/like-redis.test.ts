@@ -8,7 +8,7 @@ import { permissionOf } from "../../src/api/resp/permissions.js";
 import { mix32 } from "../../src/base/hash.js";
 import { connect } from "../../src/sdk/index.js";
 import { eventually } from "../eventually.js";
-import { RedisProcess, redisVersion } from "../support/redis-server.js";
+import { RedisProcess, redisPrograms, redisVersion } from "../support/redis-server.js";
 import { type RedisNode, startRedisNode } from "./redis-node.js";
 import { repliesIn } from "./resp-text.js";
 import { sameEstimates, sameEvents, sameFieldExpiry, samePlaces } from "./same-extras.js";
@@ -51,6 +51,7 @@ function seeded(seed: number): () => number {
 
 /** The minor version of the installed Redis 7; undefined = there is none. */
 const minor = /^7\.(\d+)/.exec(redisVersion() ?? "")?.[1];
+const redis8 = redisPrograms().find(({ name }) => name.startsWith("Redis 8"));
 
 describe.skipIf(minor === undefined)("beside redis-server", () => {
   let door: RedisNode;
@@ -85,9 +86,10 @@ describe.skipIf(minor === undefined)("beside redis-server", () => {
     await (lines[0]?.startsWith("SCAN") ? eventually(compare) : compare());
   });
 
-  it.skipIf(Number(minor) < 4)("answers like Redis 7.4: fields that expire", async () => {
+  it.skipIf(redis8 === undefined)("answers like Redis 8: fields that expire", async () => {
+    await using newer = await RedisProcess.start({ program: redis8?.program });
     const lines = sameFieldExpiry.trim().split(/\s*\n\s*/);
-    expect(await ask(door.proxy, lines)).toEqual(await ask(port, lines));
+    expect(await ask(door.proxy, lines)).toEqual(await ask(newer.port, lines));
   });
 
   it("exchanges HyperLogLogs of every size with it, as strings", async () => {

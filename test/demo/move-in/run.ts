@@ -12,6 +12,7 @@ import { say } from "../../support/command-line.js";
 import { firstLineOf } from "../../support/machine.js";
 import { RedisProcess } from "../../support/redis-server.js";
 import { rounded } from "../../support/samples.js";
+import { exitCodes, verdictOf } from "../verdict.js";
 import { type Address, Instance, Shop } from "./shop.js";
 
 const instanceCount = 4;
@@ -20,7 +21,6 @@ const dropMax = 2;
 const herdMax = 1.5;
 /** Reads of each stage at least: with fewer, chance alone would move its ratio by a point. */
 const readsMin = 3000;
-const noServerCode = 3;
 const copyMsMax = 600_000;
 
 type Stage = {
@@ -172,7 +172,7 @@ async function main(): Promise<void> {
   const server = /^.* v=\S+/.exec(firstLineOf(wish.server, ["--version"]) ?? "")?.[0];
   if (server === undefined) {
     process.stderr.write(`demo:move-in: needs ${wish.server}; --server names another program\n`);
-    process.exit(noServerCode);
+    process.exit(exitCodes.skipped);
   }
   await using redis = await RedisProcess.start({ port: oldPort, program: wish.server });
   const leaseMs = wish.lease === undefined ? undefined : Number(wish.lease);
@@ -204,8 +204,11 @@ async function main(): Promise<void> {
   if (wish.json) process.stdout.write(`${JSON.stringify(result)}\n`);
   const isHerd =
     loadsAtOrigin.perThousandReadsMost > herdMax * loadsAtOrigin.perThousandReadsBefore;
-  const isMet = wrong === 0 && hitRatioDrop <= dropMax && !isHerd && (wish.kill || errors === 0);
-  process.exitCode = isMet ? 0 : 1;
+  process.exitCode = verdictOf({
+    isCorrect: wrong === 0,
+    isDisrupted: !wish.kill && errors > 0,
+    meetsTargets: hitRatioDrop <= dropMax && !isHerd,
+  }).code;
 }
 
 main().then(

@@ -9,6 +9,7 @@ import { parseArgs } from "node:util";
 import { noPostgres, postgresPrograms } from "../../origin/own-postgres.js";
 import { say } from "../../support/command-line.js";
 import { quantile, rounded } from "../../support/samples.js";
+import { exitCodes, verdictOf } from "../verdict.js";
 import { lateCounters } from "./late-counters.js";
 import { Scene } from "./scene.js";
 import { busyRows, storm } from "./storm.js";
@@ -19,7 +20,6 @@ const updates = 300;
 const readsAtOnce = 16;
 /** The longest time from an UPDATE until no reader gets the old row, at the 99th percentile. */
 const targetMs = 50;
-const noPostgresCode = 3;
 const parts = ["updates", "bulk", "chaos", "behind"];
 /** How many times fewer transactions the database must have if it gets counters later. */
 const savedMin = 20;
@@ -94,7 +94,7 @@ async function main(): Promise<void> {
   if (unknown !== undefined) throw new Error(`--only names parts of ${parts.join(",")}`);
   if (postgresPrograms() === undefined) {
     process.stderr.write(`demo:origins: ${noPostgres}\n`);
-    process.exit(noPostgresCode);
+    process.exit(exitCodes.skipped);
   }
   const rows = Math.max(busyRows, Number(values.rows));
   const leaseMs = values.lease === undefined ? undefined : Number(values.lease);
@@ -104,16 +104,17 @@ async function main(): Promise<void> {
   const chaos = only.has("chaos") ? await storm(scene, Number(values.seconds)) : null;
   if (chaos) say(`${chaos.wrong} items stayed wrong in ${chaos.seconds} s of chaos`);
   const writeBehind = only.has("behind") ? await lateCounters(scene) : null;
-  const isMet =
-    (updateToReadersMs?.p99 ?? 0) <= targetMs &&
-    (many?.wrong ?? 0) + (many?.leasesLost ?? 0) + (chaos?.wrong ?? 0) === 0 &&
-    chaos?.killed !== 0 &&
-    (writeBehind === null ||
-      (writeBehind.lost === 0 && writeBehind.plain >= savedMin * writeBehind.transactions));
+  const verdict = verdictOf({
+    isCorrect: (many?.wrong ?? 0) + (chaos?.wrong ?? 0) + (writeBehind?.lost ?? 0) === 0,
+    isDisrupted: (many?.leasesLost ?? 0) > 0,
+    meetsTargets:
+      (updateToReadersMs?.p99 ?? 0) <= targetMs &&
+      chaos?.killed !== 0 &&
+      (writeBehind === null || writeBehind.plain >= savedMin * writeBehind.transactions),
+  });
   const result = { updateToReadersMs, bulk: many, chaos, writeBehind };
-  const verdict = isMet ? "all targets are met\n" : "a target was missed\n";
-  process.stdout.write(values.json ? `${JSON.stringify(result)}\n` : verdict);
-  process.exitCode = isMet ? 0 : 1;
+  process.stdout.write(values.json ? `${JSON.stringify(result)}\n` : verdict.text);
+  process.exitCode = verdict.code;
 }
 
 main().then(

@@ -10,6 +10,7 @@ import type { CacheClient } from "../../../src/sdk/index.js";
 import { BenchCluster } from "../../support/cluster.js";
 import { say } from "../../support/command-line.js";
 import { RedisProcess, redisVersion } from "../../support/redis-server.js";
+import { verdictOf } from "../verdict.js";
 import { Fleet, type StormReport } from "./fleet.js";
 
 const clients = 8;
@@ -119,15 +120,16 @@ async function main(): Promise<void> {
   const redis = await onRedis(basePort + 150);
   if (typeof redis === "string") say(`Redis is ${redis}`);
   const reports = [quiet, changed, killed];
-  const isMet =
-    quiet.loads === 1 &&
-    killed.loads <= 1 + killed.failovers &&
-    !changed.staleAfterwards &&
-    reports.every(({ errors, stale }) => errors === 0 && stale === 0);
-  const verdict = isMet ? "one load, nobody saw an old row\n" : "a target was missed\n";
+  const verdict = verdictOf({
+    isCorrect: !changed.staleAfterwards && reports.every(({ stale }) => stale === 0),
+    isDisrupted:
+      quiet.loads !== 1 ||
+      killed.loads > 1 + killed.failovers ||
+      reports.some(({ errors }) => errors > 0),
+  });
   const result = { apart: values.apart, ...quiet, changed, killed, redis };
-  process.stdout.write(values.json ? `${JSON.stringify(result)}\n` : verdict);
-  process.exit(isMet ? 0 : 1);
+  process.stdout.write(values.json ? `${JSON.stringify(result)}\n` : verdict.text);
+  process.exit(verdict.code);
 }
 
 main().catch((error: unknown) => {
