@@ -10,7 +10,7 @@ import { fileURLToPath } from "node:url";
 const root = resolve(dirname(fileURLToPath(import.meta.url)), "..");
 const recorders = ["record-bytes.ts", "record-logs.ts", "record-surfaces.ts", "record-stores.ts"];
 /** The samples of a version may be written after its release, so they come from this checkout. */
-const samples = ["samples", "byte-files.ts", "formats.ts"];
+const samples = ["samples", "byte-files.ts", "formats.ts", "record-durable.ts", "durable-items.ts"];
 
 function run(command, args, cwd = root) {
   const result = spawnSync(command, args, { cwd, encoding: "utf8" });
@@ -31,7 +31,7 @@ function record({ commit, clusterVersion }) {
     }
     const folder = join(root, "test/compat", commit.slice(0, 7));
     mkdirSync(folder, { recursive: true });
-    for (const recorder of recorders) {
+    for (const recorder of clusterVersion < 4 ? recorders : [...recorders, "record-durable.ts"]) {
       const words = [join("test/compat", recorder), folder, String(clusterVersion), commit];
       run("node", ["--import", "tsx", ...words], checkout);
     }

@@ -1,6 +1,7 @@
 // The files of bytes that a release left: a name, and below it the bytes as hexadecimal digits, so
 // that a difference shows where it is.
 import { controlSamples } from "./samples/control.js";
+import { fourthSamples } from "./samples/fourth.js";
 import { raftSamples } from "./samples/raft.js";
 import { recordSamples } from "./samples/records.js";
 import { secondSamples } from "./samples/second.js";
@@ -15,6 +16,7 @@ export const samplesByVersion: readonly Samples[] = [
   { ...controlSamples, ...raftSamples, ...recordSamples, ...serviceSamples, ...streamSamples },
   secondSamples,
   thirdSamples,
+  fourthSamples,
 ];
 
 /** An example by its format and name, and the version that it was written for. */

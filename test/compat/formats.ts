@@ -185,6 +185,8 @@ export const formats: Readonly<Record<string, Format>> = {
   "forward-answer-2": forwardFormats[1].answer,
   "forward-3": forwardFormats[2].question,
   "forward-answer-3": forwardFormats[2].answer,
+  "forward-4": forwardFormats[3].question,
+  "forward-answer-4": forwardFormats[3].answer,
   "import-question": relayQuestion,
   "import-answer": relayAnswer,
   "submit-answer": { encode: encodeSubmitAnswer, decode: decodeSubmitAnswer },

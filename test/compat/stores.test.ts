@@ -1,18 +1,23 @@
 // Data directories that released nodes left open whole: every entry means what it meant, and nodes
 // of today go on from there.
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { copyFileSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Redis } from "ioredis";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import type { ControlState } from "../../src/control/state/control-state.js";
 import { stateHash } from "../../src/control/state/state-hash.js";
 import { ControlMachine } from "../../src/driver/raft/control-machine.js";
+import { LinkWorker } from "../../src/link/link-worker.js";
 import { logIndex } from "../../src/model/ids.js";
 import { openLogStore } from "../../src/platform/level-log-store.js";
 import { recover } from "../../src/raft/recovery.js";
-import { text } from "../../src/sdk/index.js";
+import { connect, text } from "../../src/sdk/index.js";
+import { cachectl } from "../cli/run-cachectl.js";
+import { eventually } from "../eventually.js";
 import { home } from "../house/scratch.js";
+import { startOneNode } from "../server/one-node.js";
+import { durableSince, queueContents, readQueue } from "./durable-items.js";
 import { invalidItemsFile, invalidTags } from "./invalid-items.js";
 import { filled, readBack } from "./kept-items.js";
 import { folderOf, leftBy, releases } from "./releases.js";
@@ -93,12 +98,60 @@ for (const release of releases) {
     });
 
     // Nodes of the first release kept no items.
-    it.skipIf(release.clusterVersion === 1)("hold the items of a stop, of each kind", async () => {
+    if (release.clusterVersion === 1) return;
+    it("hold the items of a stop, of each kind", async () => {
       const bytes = readFileSync(join(folderOf(release), "items.br"));
       const options = { build: home, shards: 1, furnish: (at: string) => unpack(bytes, at) };
       await using cluster = await MixedCluster.start({ ...options, hasRedis: true });
       await cluster.untilWhole();
       expect(await readBack(cluster.client, cluster.redisPort)).toEqual(filled);
+    });
+  });
+}
+
+for (const release of releases.filter(({ clusterVersion }) => clusterVersion >= durableSince)) {
+  describe(`release ${release.commit.slice(0, 7)}`, () => {
+    const pathOf = (name: string) => join(folderOf(release), name);
+    const startFrom = (name: string) => {
+      const furnish = (folder: string) => unpack(readFileSync(pathOf(name)), folder);
+      return MixedCluster.start({ build: home, shards: 1, furnish, hasRedis: true });
+    };
+
+    it("left journals that restore a durable namespace after a crash", async () => {
+      await using cluster = await startFrom("journals.br");
+      await cluster.untilWhole();
+      expect(await eventually(() => readQueue(cluster.redisPort))).toEqual(queueContents);
+    });
+
+    it("left a policy that still applies, and a link that resumes without a gap", async () => {
+      await using source = await startFrom("linked.br");
+      await using target = await startOneNode();
+      await source.untilWhole();
+      expect(await eventually(() => readQueue(source.redisPort))).toEqual(queueContents);
+      const cache = source.endpoints.join();
+      const policy = ["-f", pathOf("policy.yaml"), "--prune", "--timeout=60s", "--endpoints"];
+      expect(await cachectl(["diff", ...policy, cache])).toMatchObject({ code: 0, err: "" });
+      expect(await cachectl(["apply", "--wait", ...policy, target.address])).toMatchObject({
+        code: 0,
+      });
+      await using client = await connect({ endpoints: [target.address], timeoutMs: 30_000 });
+      const items = client.namespace("linked", { codec: text });
+      const keys = ["in-backlog", "in-link-log", "untouched"];
+      for (const key of keys) await items.set(key, "cached");
+      const folder = mkdtempSync(join(tmpdir(), "holdfast-link-"));
+      onTestFinished(() => rmSync(folder, { recursive: true }));
+      const state = join(folder, "state.json");
+      copyFileSync(pathOf("link-state.json"), state);
+      await using worker = await LinkWorker.start(
+        { cache, state, targets: { us: { cache: target.address } } },
+        { onInfo: () => undefined, onWarning: () => undefined },
+      );
+      await eventually(async () => {
+        expect(await items.get("in-link-log")).toBeUndefined();
+        expect(worker.status()).toMatchObject([{ pending: 0, following: { shards: 4 } }]);
+      });
+      const values = await Promise.all(keys.map((key) => items.get(key)));
+      expect([...values, worker.status()[0]?.gaps]).toEqual([undefined, undefined, "cached", 0]);
     });
   });
 }

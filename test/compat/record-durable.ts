@@ -1,0 +1,58 @@
+// Records a release's journals after a crash, its link state with undelivered invalidations, and
+// its exported policy. scripts/record-release.mjs runs it in a checkout of the release.
+import { execFileSync } from "node:child_process";
+import { mkdtempSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { LinkWorker } from "../../src/link/link-worker.js";
+import { home } from "../house/scratch.js";
+import { removeOnExit } from "../support/command-line.js";
+import { fillQueue, linkedConfig, queueConfig } from "./durable-items.js";
+import { packed } from "./stores.js";
+import { MixedCluster } from "./upgrade/mixed-cluster.js";
+
+const [folder = ".", clusterVersion] = process.argv.slice(2);
+const scratch = mkdtempSync(join(tmpdir(), "holdfast-durable-"));
+removeOnExit(scratch);
+
+async function start(): Promise<MixedCluster> {
+  const cluster = await MixedCluster.start({ build: home, shards: 4, hasRedis: true });
+  await cluster.until("has its version", ({ version }) => version === Number(clusterVersion));
+  await cluster.untilWhole();
+  const { admin } = cluster.client;
+  for (const [name, config] of Object.entries({ jobs: queueConfig, linked: linkedConfig })) {
+    await admin.waitEffective(name, (await admin.createNamespace(name, config)).index);
+  }
+  await fillQueue(cluster.redisPort);
+  return cluster;
+}
+
+async function record(): Promise<void> {
+  await using source = await start();
+  await using target = await start();
+  const [cache = ""] = source.endpoints;
+  const targets = { us: { cache: target.endpoints.join() } };
+  const worker = await LinkWorker.start(
+    { cache, targets, state: join(folder, "link-state.json") },
+    { onInfo: () => undefined, onWarning: () => undefined },
+  );
+  await source.until("is followed", () => worker.status()[0]?.following.shards === 4);
+  const items = source.client.namespace("linked");
+  await items.invalidateKeys(["delivered"], { wait: "all", timeoutMs: 30_000 });
+  await source.until("has no backlog", () => worker.status()[0]?.pending === 0);
+  await target.leave(join(scratch, "crashed"));
+  writeFileSync(join(folder, "journals.br"), packed(join(scratch, "crashed")));
+
+  await items.delete("in-backlog");
+  await source.until("has a backlog", () => worker.status()[0]?.pending === 1);
+  await worker.close();
+  await items.delete("in-link-log");
+  await source.client.admin.users.create("shop", [{ role: "writer", namespaces: "jobs" }]);
+  const exporting = [join(home, "dist/cli/cachectl.js"), "export", "--endpoints", cache];
+  writeFileSync(join(folder, "policy.yaml"), execFileSync(process.execPath, exporting));
+  await source.rest(join(scratch, "stopped"));
+  writeFileSync(join(folder, "linked.br"), packed(join(scratch, "stopped")));
+}
+
+await record();
+process.exit(0);
