@@ -2,6 +2,7 @@
 // seeds, because the plan that a seed generates changes with the suite.
 import { readdirSync, readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
+import { defaultSettings } from "../../src/model/settings.js";
 import { simulator } from "../pool/bundled-simulator.js";
 import type { Plan } from "../scenarios/plan.js";
 
@@ -21,7 +22,9 @@ const files = readdirSync(here)
 describe("plans that once failed", () => {
   it.each(files)("%s passes", (file) => {
     const { fault, by, plan } = JSON.parse(readFileSync(new URL(file, here), "utf8")) as Golden;
-    const { failure, lastEvents } = simulator.runPlan(plan);
+    // A stored plan lacks the settings that were added later.
+    const knobs = { ...plan.knobs, settings: { ...defaultSettings, ...plan.knobs.settings } };
+    const { failure, lastEvents } = simulator.runPlan({ ...plan, knobs });
     const story = [`once by ${by}: ${fault}`, failure?.message, ...lastEvents.slice(-40)];
     expect(failure, story.join("\n")).toBeUndefined();
   });

@@ -4,7 +4,7 @@
 
 import type { Instant } from "../base/time.js";
 import { encodeLoggedCommand } from "../control/codec.js";
-import type { Command, CommandResult } from "../control/commands/command.js";
+import type { Bootstrap, Command, CommandResult } from "../control/commands/command.js";
 import { missingNote } from "../control/commands/note-change.js";
 import { Coordinator } from "../control/leader/coordinator.js";
 import type { LeaseMessage } from "../control/lease/message.js";
@@ -36,7 +36,7 @@ export type LeaderDriverOptions = {
   /** Whether the next tick comes with a heartbeat, for which confirmations may wait. */
   readonly isQuiet: () => boolean;
   /** The first command of a new cluster. */
-  readonly bootstrap: () => Command;
+  readonly bootstrap: () => Bootstrap;
 };
 
 type Seen = { readonly state: ControlState; readonly membership: Membership };
@@ -181,10 +181,12 @@ export class LeaderDriver {
   }
 
   #bootstrapOnce(now: Instant): void {
-    const { machine, bootstrap } = this.#options;
+    const { machine, bootstrap, upgrade } = this.#options;
     if (machine.state.clusterId !== undefined || this.#bootstrapping) return;
+    const version = upgrade.firstVersion(now);
+    if (version === undefined) return;
     this.#bootstrapping = true;
-    this.#propose(bootstrap(), now, () => {
+    this.#propose(version === 1 ? bootstrap() : { ...bootstrap(), version }, now, () => {
       this.#bootstrapping = false;
     });
   }

@@ -2,7 +2,7 @@
 // it, and again if a delayed registration of an earlier process replaced it.
 
 import { after, type Instant, longAgo } from "../base/time.js";
-import type { Command, SealedCopies } from "../control/commands/command.js";
+import type { Bootstrap, SealedCopies } from "../control/commands/command.js";
 import type { ControlState } from "../control/state/control-state.js";
 import { clusterId, type Incarnation } from "../model/ids.js";
 import type { GroupMember } from "../raft/membership.js";
@@ -174,7 +174,7 @@ export class Registration {
 }
 
 /** The command that creates a new cluster with this node's options. */
-export function bootstrapOf(options: NodeOptions): Command {
+export function bootstrapOf(options: NodeOptions): Bootstrap {
   const { ports, settings, shardCount } = options;
   return { kind: "bootstrap", clusterId: clusterId(ports.identity.unique()), settings, shardCount };
 }

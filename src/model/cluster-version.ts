@@ -1,9 +1,10 @@
 // The cluster version: which formats and rules the whole cluster uses. It is part of the control
-// state and starts at 1. The leader raises it once every node supports the next one.
-// Until then, an older release may be started again on any node. It decodes strictly and hashes its
-// state, so nothing that it does not know may be written, sent or decided. To add something:
+// state. A new cluster starts at the newest version. In an older one, the leader raises it once all
+// nodes support that. Until then, an older release may be started again on any node. It decodes
+// strictly and hashes its state, so nothing that it does not know may be written, sent or decided.
+// To add something:
 //
-// - a field or a kind described by base/shape.ts: `since(4, …)`, `kindSince(4, …)`;
+// - a field or a kind described by base/shape.ts: `since(5, …)`, `kindSince(5, …)`;
 // - another outcome of `apply` for a known command: check `draft.clusterVersion`;
 // - a request that needs the new version: refuse it with {@link needsVersion}.
 
@@ -19,7 +20,10 @@ export type SpokenVersions = {
 };
 
 /** The first release began at 1, and its clusters are still upgraded directly. */
-export const spokenVersions: SpokenVersions = { oldest: 1, newest: 4 };
+export const spokenVersions: SpokenVersions = { oldest: 1, newest: 5 };
+
+/** From this version on, a cluster can start at a version, or rise to it from any earlier one. */
+export const directVersionsSince = 5;
 
 export function speaks(spoken: SpokenVersions, version: ClusterVersion): boolean {
   return spoken.oldest <= version && version <= spoken.newest;

@@ -73,7 +73,10 @@ export type ForwardFormat = {
   readonly answer: typeof forwardAnswer;
 };
 
-/** The messages do not name their version, so the method does. One for each version, in order. */
+/**
+ * The messages do not name their version, so the method does. One for each version, in order, up to
+ * the last that added a field.
+ */
 export const forwardFormats = [
   { method: "data", question: forwardQuestion, answer: forwardAnswer },
   {

@@ -7,9 +7,13 @@ import {
   encodeControlState,
   encodeLoggedCommand,
 } from "../../src/control/codec.js";
+import { applyCommand, initialControlState } from "../../src/control/commands/apply.js";
 import type { Command } from "../../src/control/commands/command.js";
+import type { ControlState } from "../../src/control/state/control-state.js";
 import { stateHash } from "../../src/control/state/state-hash.js";
 import { needsVersion, spokenVersions } from "../../src/model/cluster-version.js";
+import { clusterId } from "../../src/model/ids.js";
+import { defaultSettings } from "../../src/model/settings.js";
 import { NewerFormatError } from "../../src/model/versioned-format.js";
 import { threeNodes } from "./machine.js";
 
@@ -63,4 +67,30 @@ it("is named by the refusal of a request that comes too early", () => {
   const error = needsVersion("the setting home", { needed: 2, present: 1 });
   expect(error).toMatchObject({ code: "INVALID_ARGUMENT", retryable: false });
   expect(error.message).toContain("the setting home needs cluster version 2");
+});
+
+const defaultsOf = ({ settings, namespaces }: ControlState) => {
+  const { maxBytesPct, trustedOutageAuto } = namespaces.get("default")?.config ?? {};
+  return [maxBytesPct, trustedOutageAuto, settings.autoBalance, settings.autoSplit];
+};
+
+it.each([1, 2])("keeps the defaults of a version %i cluster with its first primaries", (from) => {
+  const machine = threeNodes(2).serve(0, "n1", "n2");
+  if (from === 2) machine.must(raise(2));
+  const maxBytes = machine.state.namespaces.get("default")?.config.maxBytes;
+  machine.must(raise(spokenVersions.newest));
+  expect(defaultsOf(machine.state)).toEqual([0, false, false, false]);
+  const config = machine.state.namespaces.get("default")?.config;
+  expect(config).toMatchObject({ maxBytes, maxStepElements: 0 });
+  expect(machine.apply(raise(spokenVersions.newest))).toMatchObject({ code: "CONFLICT" });
+});
+
+it("starts a new cluster at the newest version, with the new defaults", () => {
+  const { newest: version } = spokenVersions;
+  const foundation = { clusterId: clusterId("c1"), settings: defaultSettings, shardCount: 2 };
+  const bytes = encodeLoggedCommand(logged({ kind: "bootstrap", ...foundation, version }), 1);
+  const { state } = applyCommand(initialControlState, 1, decodeLoggedCommand(bytes));
+  expect([bytes[0], state.clusterVersion]).toEqual([version, version]);
+  expect(defaultsOf(state)).toEqual([100, true, true, true]);
+  expect(state.history.map(({ kind }) => kind)).toEqual(["bootstrap"]);
 });

@@ -61,3 +61,20 @@ it("is raised at once in a cluster that its leader founded, when all its nodes a
   expect(new Upgrades(2, 4).look(facts(machine), instant(0))).toBeUndefined();
   expect(new Upgrades(2, 3).look(facts(machine), instant(0))).toMatchObject({ to: 2 });
 });
+
+const fifth = { versions: { oldest: 1, newest: 5 }, holdsVersion: false };
+
+it.each([
+  ["supports it too", fifth, { next: 5, atOnce: 5, later: 5 }],
+  ["is not connected", undefined, { next: 5, atOnce: undefined, later: 5 }],
+  ["runs an older release", current, { next: 2, atOnce: 1, later: 1 }],
+  ["holds the version", { ...fifth, holdsVersion: true }, { next: 5, atOnce: 1, later: 1 }],
+])("chooses versions when two nodes support version 5, and the third %s", (_, n3, wanted) => {
+  const all = facts(threeNodes(1), { n1: fifth, n2: fifth, n3 });
+  const upgrades = new Upgrades(5, 3);
+  expect({
+    next: nextVersion(all, 5)?.version,
+    atOnce: upgrades.firstVersion(all, instant(0)),
+    later: upgrades.firstVersion(all, instant(upgradePauseMs)),
+  }).toEqual(wanted);
+});

@@ -1,12 +1,17 @@
 // A forwarded request keeps every field that its cluster version knows.
 import { expect, it } from "vitest";
 import { setRequest } from "../../jepsen-like/scenarios/directed/parts.js";
+import { step } from "../../jepsen-like/scenarios/directed/steps.js";
+import { message } from "../../src/base/shape.js";
 import { spokenVersions } from "../../src/model/cluster-version.js";
+import { dataRequest } from "../../src/model/data-request.js";
 import { epoch } from "../../src/model/ids.js";
 import { forwardFormatOf, forwardFormats } from "../../src/service/forward.js";
 
-it("has a format for each cluster version", () => {
-  expect(forwardFormats).toHaveLength(spokenVersions.newest);
+it.each([setRequest("k", "v"), step("LPOP k")])("omits no field of a $kind request", (request) => {
+  const newest = message(dataRequest, undefined, spokenVersions.newest);
+  const forwarded = message(dataRequest, undefined, forwardFormats.length);
+  expect(forwarded.encode(request)).toEqual(newest.encode(request));
 });
 
 it.each([

@@ -61,7 +61,7 @@ const oneByOne: Directed = {
       install(stage, node, thisRelease);
       stage.demand(stage.get(key) === value, "linearizability", `${key} survives the upgrade`);
     }
-    stage.eventually("version 2", () => version(stage) === 2);
+    stage.eventually("the newest version", () => version(stage) === thisRelease.versions.newest);
   },
 };
 

@@ -40,7 +40,7 @@ import { applyOffers, applyRecoverNamespace, applyRestore } from "./recoveries.j
 import { settleRecoverySets } from "./recovery-sets.js";
 import { applyLeaveRegionsOut } from "./region-settings.js";
 import { answerWithoutApplying, remembered } from "./requests.js";
-import { applyChangeSettings, applyRaiseVersion, applyStepLease } from "./settings.js";
+import { applyChangeSettings, applyStepLease } from "./settings.js";
 import { settleOperations } from "./settle-operations.js";
 import { applyChangeCopies, applyChangeInSync } from "./shards.js";
 import { applyBeginSplit, applySplit } from "./splits.js";
@@ -51,6 +51,7 @@ import {
   applyDeleteUser,
   applyRevokeAccess,
 } from "./users.js";
+import { applyRaiseVersion } from "./versions.js";
 
 export { initialControlState } from "../state/control-state.js";
 

@@ -10,6 +10,7 @@ import { slotRanges } from "../state/shard-map-view.js";
 import type { Bootstrap, CommandResult } from "./command.js";
 import { newNamespace } from "./namespaces.js";
 import { done, refused } from "./outcome.js";
+import { migrate } from "./versions.js";
 
 export function applyBootstrap(draft: Draft, command: Bootstrap): CommandResult {
   if (draft.isBootstrapped) return refused(draft, "CONFLICT", "the cluster exists already");
@@ -44,6 +45,7 @@ export function applyBootstrap(draft: Draft, command: Bootstrap): CommandResult 
   // No budget check: no node is registered yet (see clipFirstNamespace).
   draft.putNamespace(newNamespace(draft.index, defaultNamespaceName, firstNamespaceConfig));
   draft.note({ kind: "bootstrap", reason: `${shardCount} shards, ${settings.copies} copies` });
+  migrate(draft, command.version ?? 1, { isNew: true });
   return done(draft);
 }
 

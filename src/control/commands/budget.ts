@@ -1,6 +1,7 @@
 // Checks that the namespaces' memory limits fit the memory of the ACTIVE nodes (PROTOCOL §8, §C2).
 
 import { type MapPart, ofPart, SortedMap } from "../../base/sorted-map.js";
+import { directVersionsSince } from "../../model/cluster-version.js";
 import type { NodeId } from "../../model/ids.js";
 import { grantsSince } from "../../model/memory/room.js";
 import {
@@ -204,6 +205,8 @@ export function settingsRefusal(
 export function refitAutomatic(draft: Draft): void {
   const following = [...draft.namespaces.values()].filter(({ config }) => config.maxBytesPct > 0);
   if (following.length === 0) return;
+  // A new cluster has no memory to divide until its first node registers.
+  if (draft.nodes.size === 0 && draft.clusterVersion >= directVersionsSince) return;
   const staying = [...draft.nodes.values()].filter(
     (node) => node.state !== "GONE" && !node.drained,
   );

@@ -118,7 +118,13 @@ const settingsChange = struct({
 /** One change of the control state. Add new kinds at the end, with their version. */
 const command = union({
   /** The first command of a cluster: settings, empty shards, namespace `default`. */
-  bootstrap: struct({ clusterId: text<ClusterId>(), settings, shardCount: counter() }),
+  bootstrap: struct({
+    clusterId: text<ClusterId>(),
+    settings,
+    shardCount: counter(),
+    /** The cluster version to start at, with the defaults of a new cluster; absent = 1. */
+    version: lackable(since(5, optional(counter<ClusterVersion>()), undefined), undefined),
+  }),
   /**
    * Registers a process; the index of this entry becomes its incarnation. `basisIndex` must be what
    * the process itself had applied, not a forwarder: a delayed registration may come from a dead
@@ -226,7 +232,7 @@ const command = union({
     relieves: lackable(since(3, optional(flag), undefined), undefined),
   }),
   /**
-   * Moves the cluster to the next version, `to`. Proposed only while every node speaks it; nodes
+   * Moves the cluster to a later version, `to`. Proposed only while every node supports it; nodes
    * that do not are no longer talked to.
    */
   "raise-version": kindSince(2, struct({ to: counter<ClusterVersion>(), reason })),
@@ -415,10 +421,11 @@ export function firstVersionOf(kind: Command["kind"]): ClusterVersion {
 }
 
 /**
- * The version to encode a command in. The command that raises the version is written in the new
+ * The version to encode a command in. A command that sets the version is written in the new
  * one: a node that cannot read it must stop there.
  */
 export function versionToWrite(proposed: Command, present: ClusterVersion): ClusterVersion {
+  if (proposed.kind === "bootstrap") return proposed.version ?? present;
   const version = proposed.kind === "raise-version" ? proposed.to : present;
   const first = command.since(proposed.kind);
   assert(version >= first, () => `${proposed.kind} in cluster version ${version}`);

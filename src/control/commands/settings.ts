@@ -1,23 +1,11 @@
-// The control plane commands that change cluster settings, the cluster version and the lease
-// duration.
+// The control plane commands that change cluster settings and the lease duration.
 
 import { isCopies, isLease } from "../../model/cluster-settings.js";
-import {
-  defaultNamespaceConfig,
-  defaultNamespaceName,
-  firstNamespaceConfig,
-} from "../../model/namespace-config.js";
 import type { Settings } from "../../model/settings.js";
 import { nextLeaseStep, withPatience } from "../lease/length.js";
 import type { Draft } from "../state/draft.js";
-import {
-  freeFirstNamespace,
-  poolDatabases,
-  recutFirstNamespace,
-  settingsRefusal,
-} from "./budget.js";
-import type { ChangeSettings, CommandResult, RaiseVersion, StepLease } from "./command.js";
-import { noteEarlyNewcomers } from "./newcomers.js";
+import { recutFirstNamespace, settingsRefusal } from "./budget.js";
+import type { ChangeSettings, CommandResult, StepLease } from "./command.js";
 import { conflict, done, type Refusal, refused } from "./outcome.js";
 import { placementRefusal, regionChange, timedForRegions } from "./region-settings.js";
 
@@ -82,47 +70,6 @@ export function applyStepLease(draft: Draft, { expect }: StepLease): CommandResu
   }
   draft.changeSettings(nextLeaseStep(draft.settings));
   return done(draft);
-}
-
-/** Everything that a later version adds to the state starts here with its default. */
-export function applyRaiseVersion(draft: Draft, command: RaiseVersion): CommandResult {
-  const present = draft.clusterVersion;
-  if (command.to !== present + 1) {
-    const message = `the cluster has version ${present}; version ${command.to} does not follow it`;
-    return refused(draft, "CONFLICT", message);
-  }
-  draft.raiseVersion(command.to);
-  // Those who run a cluster from before rely on what it did so far.
-  if (command.to === 3 && isNewCluster(draft)) {
-    freeFirstNamespace(draft);
-    draft.changeSettings({ ...draft.settings, autoBalance: true, autoSplit: true });
-    noteEarlyNewcomers(draft);
-  }
-  if (command.to === 4) {
-    liftElementCaps(draft);
-    poolDatabases(draft);
-  }
-  const first = draft.namespaces.get(defaultNamespaceName);
-  if (command.to === 4 && isNewCluster(draft) && first !== undefined) {
-    const trustedOutageAuto = first.config.trustedOutageMs === firstNamespaceConfig.trustedOutageMs;
-    draft.putNamespace({ ...first, config: { ...first.config, trustedOutageAuto } });
-  }
-  draft.note({ kind: "upgrade", reason: `cluster version ${command.to}: ${command.reason}` });
-  return done(draft, command.to);
-}
-
-/** Long operations no longer block their node, so the former default cap has lost its purpose. */
-function liftElementCaps(draft: Draft): void {
-  for (const namespace of draft.namespaces.values()) {
-    if (namespace.config.maxStepElements !== defaultNamespaceConfig.maxStepElements) continue;
-    // Shards do not store this setting, so the config's version stays.
-    draft.putNamespace({ ...namespace, config: { ...namespace.config, maxStepElements: 0 } });
-  }
-}
-
-/** A cluster from before has no first primary left, since the program was replaced. */
-function isNewCluster({ shards }: Draft): boolean {
-  return shards.some((shard) => shard.ordinal <= 1);
 }
 
 function refusalOfCopies(draft: Draft, copies: number): Refusal | undefined {

@@ -2,7 +2,11 @@
 // while, so that a node that was just rolled back is not locked out.
 
 import { after, type Duration, type Instant } from "../../base/time.js";
-import type { ClusterVersion, SpokenVersions } from "../../model/cluster-version.js";
+import {
+  type ClusterVersion,
+  directVersionsSince,
+  type SpokenVersions,
+} from "../../model/cluster-version.js";
 import type { NodeId } from "../../model/ids.js";
 import type { RaiseVersion } from "../commands/command.js";
 import type { ControlState } from "../state/control-state.js";
@@ -26,27 +30,40 @@ export type UpgradeFacts = {
   readonly see: (node: NodeId) => SeenNode;
 };
 
+/** The next version, and the nodes that block it. */
+export type NextVersion = {
+  readonly version: ClusterVersion;
+  readonly obstacles: readonly UpgradeObstacle[];
+};
+
 /** How long every node must have spoken the next version, milliseconds. */
 export const upgradePauseMs: Duration = 5000;
+/** How long a new cluster waits to learn the releases of voters that are not connected yet. */
+const bootstrapWaitMs: Duration = 2000;
 
 /** The next version and its obstacles; undefined if this release knows no next version. */
-export function nextVersion(
+export function nextVersion(facts: UpgradeFacts, newest: ClusterVersion): NextVersion | undefined {
+  const following = facts.state.clusterVersion + 1;
+  if (following > newest) return undefined;
+  const obstacles = obstaclesTo(newest, facts);
+  if (newest >= directVersionsSince && !obstacles.some(({ why }) => why === "old")) {
+    return { version: newest, obstacles };
+  }
+  return { version: following, obstacles: obstaclesTo(following, facts) };
+}
+
+export function obstaclesTo(
+  version: ClusterVersion,
   { state, members, see }: UpgradeFacts,
-  newest: ClusterVersion,
-):
-  | { readonly version: ClusterVersion; readonly obstacles: readonly UpgradeObstacle[] }
-  | undefined {
-  const version = state.clusterVersion + 1;
-  if (version > newest) return undefined;
-  const registered = [...state.nodes.keys()];
-  const present = new Set([...registered, ...members]);
+): UpgradeObstacle[] {
+  const present = new Set([...state.nodes.keys(), ...members]);
   const obstacles: UpgradeObstacle[] = [];
   for (const node of [...present].sort()) {
     if (state.nodes.get(node)?.state === "GONE") continue;
     const why = hindrance(see(node), version);
     if (why !== undefined) obstacles.push({ node, why });
   }
-  return { version, obstacles };
+  return obstacles;
 }
 
 function hindrance(seen: SeenNode, version: ClusterVersion): UpgradeObstacle["why"] | undefined {
@@ -75,11 +92,20 @@ export class Upgrades {
   readonly #awaited: number;
   /** Since when there has been no obstacle. */
   #clearSince: Instant | undefined;
+  #bootstrapBy: Instant | undefined;
 
   /** @param awaited the number of nodes of a cluster that this leader founds; else 0 */
   constructor(newest: ClusterVersion, awaited: number) {
     this.#newest = newest;
     this.#awaited = awaited;
+  }
+
+  /** The version at which to start a new cluster; undefined = not known yet. */
+  firstVersion(facts: UpgradeFacts, now: Instant): ClusterVersion | undefined {
+    const obstacles = obstaclesTo(this.#newest, facts);
+    if (this.#newest < directVersionsSince || obstacles.some(({ why }) => why !== "down")) return 1;
+    this.#bootstrapBy ??= after(now, bootstrapWaitMs);
+    return obstacles.length === 0 || now >= this.#bootstrapBy ? this.#newest : undefined;
   }
 
   /** The command that is due now. */

@@ -4,7 +4,9 @@
 import type { Instant } from "../../base/time.js";
 import type { Command, CommandResult, RaiseVersion } from "../../control/commands/command.js";
 import {
+  type NextVersion,
   nextVersion,
+  obstaclesTo,
   obstacleText,
   type SeenNode,
   type UpgradeFacts,
@@ -24,12 +26,6 @@ export type ClusterUpgradeOptions = {
   readonly transport: PeerTransport;
   /** Nodes that a new cluster waits for. */
   readonly expectedNodes: number;
-};
-
-/** The next version, and the nodes that block it. */
-export type NextVersion = {
-  readonly version: ClusterVersion;
-  readonly obstacles: readonly UpgradeObstacle[];
 };
 
 export class ClusterUpgrade {
@@ -53,6 +49,11 @@ export class ClusterUpgrade {
     this.#upgrades = leading ? new Upgrades(this.#newest(), awaited) : undefined;
   }
 
+  /** The version at which this leader starts a new cluster; undefined = not known yet. */
+  firstVersion(now: Instant): ClusterVersion | undefined {
+    return this.#upgrades?.firstVersion(this.#facts(), now);
+  }
+
   /** The command that raises the version, if it is due and this node leads. */
   due(now: Instant): RaiseVersion | undefined {
     return this.#upgrades?.look(this.#facts(), now);
@@ -72,7 +73,7 @@ export class ClusterUpgrade {
 
   #obstacle(to: ClusterVersion): UpgradeObstacle | undefined {
     if (to > this.#newest()) return { node: this.#options.self, why: "old" };
-    return this.next()?.obstacles.find(({ why }) => why !== "held");
+    return obstaclesTo(to, this.#facts()).find(({ why }) => why !== "held");
   }
 
   #newest(): ClusterVersion {

@@ -155,7 +155,7 @@ function accessTo({ addresses, wish: { data, secure } }: Region): object {
   return { cache, tls: { ca: join(folder, "ca.pem") }, token };
 }
 
-/** @param attempt returns why it failed. A new cluster needs a moment to raise its version */
+/** @param attempt returns why it failed */
 async function retried(what: string, attempt: () => Promise<string | undefined>): Promise<void> {
   const deadline = performance.now() + setupMsMax;
   for (let reason = await attempt(); reason !== undefined; reason = await attempt()) {

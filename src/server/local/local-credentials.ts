@@ -81,7 +81,6 @@ export async function ensureToken(data: string, addresses: readonly string[]): P
         const present = existsSync(path) ? tokenIdOf(readFileSync(path, "utf8").trim()) : undefined;
         const tokens = listed.users.find(({ name }) => name === adminName)?.tokens ?? [];
         if (tokens.some((one) => one.id === present)) return;
-        // A new cluster accepts users as soon as all its nodes have agreed on the newest version.
         const added = await askNode(
           client,
           admin.addToken,
