@@ -14,6 +14,8 @@ const flags = [
   // Plain requests leave little of it, but buffers that only a collection frees. With 64 MB of
   // those the engine would collect the whole heap.
   "--minor-gc-task-trigger=25",
+  // After one burst on a cold node, V8 would allocate all later requests in the old generation.
+  "--no-allocation-site-pretenuring",
   // Old garbage: collect it when there is as much of it as of live data, and mark it in small steps
   // between requests. Concurrent marking would occupy every processor of a small machine for 50 ms.
   "--heap-growing-percent=100",
