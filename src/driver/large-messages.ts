@@ -51,16 +51,24 @@ export class LargeMessages {
     this.#options = options;
   }
 
-  /** @param id unique among this node's messages. False = too many bytes are in flight. */
-  send(to: NodeId, id: number, kind: Kind, whole: Uint8Array): boolean {
+  /**
+   * False = too many bytes are in flight.
+   * @param id unique among this node's messages
+   * @param onLoss called once if the message may not arrive, perhaps at once
+   */
+  send(to: NodeId, id: number, kind: Kind, whole: Uint8Array, onLoss: () => void): boolean {
     const { clock, call } = this.#options;
     const total = whole.length;
     if (this.#outgoingBytes + total > heldBytesMax) return false;
     this.#outgoingBytes += total;
     let [offset, lanes] = [0, partsInFlight];
+    let isLost = false;
     const next = (isAnswered: boolean): void => {
-      if (!isAnswered) offset = total;
-      if (offset >= total) {
+      if (!isAnswered && !isLost) {
+        isLost = true;
+        onLoss();
+      }
+      if (isLost || offset >= total) {
         if (--lanes === 0) this.#outgoingBytes -= total;
         return;
       }

@@ -1,5 +1,6 @@
 // Request and response calls to a peer over the unreliable transport. The caller gets at most one
-// response, unless it expects several parts; a lost message causes a timeout.
+// response, unless it expects several parts; a lost message causes a timeout, but a caller that
+// can resend is notified of it first.
 
 import { Reader, Writer } from "../base/binary.js";
 import { after, type Duration, type Instant } from "../base/time.js";
@@ -9,6 +10,7 @@ import type { Clock } from "../ports/clock.js";
 import type { Identity } from "../ports/identity.js";
 import type { PeerTransport } from "../ports/peer-transport.js";
 import { LargeMessages, wholeMessageBytesMax } from "./large-messages.js";
+import { LossNotices, lossNoticesSince } from "./loss-notices.js";
 
 /**
  * The outcome of a call. `unsent` = it surely never reached the peer. `timed-out` = no valid
@@ -73,6 +75,7 @@ const methods = [
   "invalidate-4",
   "data-commands",
   "invalidation-long-poll",
+  "answers-lost",
 ] as const;
 export type CallMethod = (typeof methods)[number];
 
@@ -83,14 +86,18 @@ type Belated = {
 };
 
 type Pending = {
-  readonly to: NodeId;
-  readonly method: CallMethod;
-  readonly deadline: Instant;
-  /** Called with the answer, or with undefined when none came in time. */
-  readonly end: (payload: Uint8Array | undefined) => void;
-  /** Called with a late answer. */
-  readonly belated: ((payload: Uint8Array) => void) | undefined;
-  readonly isComplete: (() => boolean) | undefined;
+  /**
+   * Cleared when the call ends. A Map's discarded tables still reference their entries, so the
+   * garbage collector would promote everything that these reach.
+   */
+  call: OpenCall | undefined;
+};
+
+type OpenCall<Answer = unknown> = {
+  readonly question: Question<Answer>;
+  readonly done: (outcome: CallOutcome<Answer>) => void;
+  /** The last reason that the caller was given. */
+  resend: ResendReason | undefined;
 };
 
 /** A question to one peer. `decode` reads its answer and may throw a DecodeError. */
@@ -104,23 +111,35 @@ export type Question<Answer> = {
   readonly late?: ((answer: Answer) => void) | undefined;
   /** For a response in several parts: whether all have arrived. `done` is called for each. */
   readonly isComplete?: () => boolean;
+  /** The deadline that the peer is given, if it is earlier than `deadline`. */
+  readonly serveBy?: Instant;
+  /** Checked at every tick: whether the caller has a reason of its own to resend. */
+  readonly isOverdue?: ((now: Instant) => boolean) | undefined;
+  /** Called at most once for each reason. The call stays open, since its answer may still come. */
+  readonly onResend?: (reason: ResendReason) => void;
 };
+
+/** `lost` = the transport or the peer has reported that the call or its answer may be lost. */
+export type ResendReason = "lost" | "overdue";
 
 /** Milliseconds for which late answers are accepted. */
 const lateMs: Duration = 30_000;
 
 export class PeerCalls {
-  readonly #transport: PeerTransport;
+  readonly #transport: Pick<PeerTransport, "send" | "factsOf">;
   readonly #clock: Clock;
   readonly #servers = new Map<CallMethod, CallServer>();
   readonly #pending = new Map<number, Pending>();
   /** Timed-out calls whose callers still need a late answer. */
   readonly #belated = new Map<number, Belated>();
   readonly #large: LargeMessages;
+  readonly #notices = new LossNotices((to, lastCall) => this.#sendNotice(to, lastCall));
+  /** Open calls by peer, so that one that stalls cannot use up the limit of the others. */
+  readonly #counts = new Map<NodeId, number>();
   #lastId: number;
 
   constructor(options: {
-    readonly transport: PeerTransport;
+    readonly transport: Pick<PeerTransport, "send" | "onLoss" | "factsOf">;
     readonly clock: Clock;
     readonly identity: Identity;
   }) {
@@ -136,17 +155,50 @@ export class PeerCalls {
         this.call(question, ({ kind }) => done(kind === "answered"));
       },
       deliver: (from, kind, payload) =>
-        kind === "call" ? this.receiveCall(from, payload) : this.receiveAnswer(from, payload),
+        kind === "call" ? this.#serveCall(from, payload) : this.receiveAnswer(from, payload),
     });
     this.serve("message-part", ({ from, payload, reply }) =>
       this.#large.receive(from, payload, reply),
     );
+    this.serve("answers-lost", ({ from, payload }) => {
+      const lastCall = new Reader(payload).varint();
+      // A greater id belongs to an earlier process of this node.
+      if (lastCall <= this.#lastId) this.#reportLost(from, lastCall);
+    });
+    options.transport.onLoss((peer) => {
+      // ⚑ lost-answer-is-reported
+      this.#notices.add(peer);
+      this.#notices.flush();
+      // ⚑ lost-call-is-reported
+      this.#reportLost(peer, this.#lastId);
+    });
   }
 
-  #send(to: NodeId, kind: "call" | "answer", payload: Uint8Array): boolean {
-    if (payload.length > wholeMessageBytesMax)
-      return this.#large.send(to, ++this.#lastId, kind, payload);
-    return this.#transport.send(to, "bulk", { kind, payload });
+  /** @param id of the call that is sent or answered */
+  #send(to: NodeId, kind: "call" | "answer", id: number, payload: Uint8Array): boolean {
+    if (payload.length <= wholeMessageBytesMax) {
+      return this.#transport.send(to, "bulk", { kind, payload });
+    }
+    return this.#large.send(to, ++this.#lastId, kind, payload, () => {
+      if (kind === "answer") this.#notices.add(to, id);
+      else askToResend(this.#pending.get(id)?.call, "lost");
+    });
+  }
+
+  #sendNotice(to: NodeId, lastCall: number): boolean {
+    const facts = this.#transport.factsOf(to);
+    if (facts === undefined) return false;
+    if (facts.versions.newest < lossNoticesSince) return true;
+    const id = ++this.#lastId;
+    const payload = encodeCall(id, "answers-lost", 0, new Writer(8).varint(lastCall).finish());
+    return this.#send(to, "call", id, payload);
+  }
+
+  #reportLost(peer: NodeId, lastCall: number): void {
+    for (const [id, { call }] of this.#pending) {
+      if (id > lastCall) break;
+      if (call?.question.to === peer) askToResend(call, "lost");
+    }
   }
 
   /** Sets the server of a method. */
@@ -156,26 +208,38 @@ export class PeerCalls {
 
   /** Calls a peer. Calls `done` exactly once, at the deadline at the latest. */
   call<Answer>(question: Question<Answer>, done: (outcome: CallOutcome<Answer>) => void): void {
-    const remaining = question.deadline - this.#clock.now();
-    if (remaining <= 0 || this.#pending.size >= limits.peerCallsMax) {
+    const { to, method, deadline, serveBy = deadline, payload } = question;
+    const remaining = serveBy - this.#clock.now();
+    const count = this.#counts.get(to) ?? 0;
+    if (remaining <= 0 || count >= limits.peerCallsMax) {
       done({ kind: "unsent" });
       return;
     }
     const id = ++this.#lastId;
-    const { to, method, deadline, late, decode, isComplete } = question;
-    const end = (answer: Uint8Array | undefined): void => answered(question, answer, done);
-    const belated = late && ((answer: Uint8Array): void => late(decode(answer)));
-    this.#pending.set(id, { to, method, deadline, end, belated, isComplete });
-    const writer = new Writer(question.payload.length + 24);
-    writer.varint(id).u8(methods.indexOf(method)).varint(Math.ceil(remaining));
-    const payload = writer.raw(question.payload).finishPooled();
-    if (this.#send(question.to, "call", payload)) return;
-    this.#pending.delete(id);
+    const call: OpenCall<Answer> = { question, done, resend: undefined };
+    const pending: Pending = { call: call as OpenCall };
+    this.#pending.set(id, pending);
+    this.#counts.set(to, count + 1);
+    if (this.#send(to, "call", id, encodeCall(id, method, remaining, payload))) return;
+    this.#close(id, pending);
     done({ kind: "unsent" });
+  }
+
+  #close(id: number, pending: Pending): void {
+    const to = pending.call?.question.to;
+    if (to === undefined) return;
+    pending.call = undefined;
+    this.#pending.delete(id);
+    this.#counts.set(to, (this.#counts.get(to) ?? 1) - 1);
   }
 
   /** Handles a peer's "call" message. @throws {DecodeError} when it is malformed */
   receiveCall(from: NodeId, payload: Uint8Array): void {
+    this.#notices.callReceived(from, new Reader(payload).varint());
+    this.#serveCall(from, payload);
+  }
+
+  #serveCall(from: NodeId, payload: Uint8Array): void {
     const reader = new Reader(payload);
     const id = reader.varint();
     const method = methods[reader.u8()];
@@ -184,7 +248,7 @@ export class PeerCalls {
     if (server === undefined) return;
     const reply = (answer: Uint8Array): void => {
       const writer = new Writer(answer.length + 12).varint(id).raw(answer);
-      this.#send(from, "answer", writer.finishPooled());
+      if (!this.#send(from, "answer", id, writer.finishPooled())) this.#notices.add(from, id);
     };
     server({ from, payload: reader.raw(reader.remaining), remaining, reply });
   }
@@ -194,36 +258,44 @@ export class PeerCalls {
     const reader = new Reader(payload);
     const id = reader.varint();
     const pending = this.#pending.get(id);
-    if (pending === undefined) {
+    if (pending?.call === undefined) {
       const belated = this.#belated.get(id);
       if (belated?.to === from && this.#belated.delete(id)) {
         belated.take(reader.raw(reader.remaining));
       }
       return;
     }
-    if (pending.to !== from) return;
-    if (pending.isComplete === undefined) this.#pending.delete(id);
-    pending.end(reader.raw(reader.remaining));
-    if (pending.isComplete?.() === true) this.#pending.delete(id);
+    const { question, done } = pending.call;
+    if (question.to !== from) return;
+    if (question.isComplete === undefined) this.#close(id, pending);
+    answered(question, reader.raw(reader.remaining), done);
+    if (question.isComplete?.() === true) this.#close(id, pending);
   }
 
   /** Whether a call other than the regular ones waits for its answer. */
   get isAwaited(): boolean {
-    for (const { method } of this.#pending.values()) if (method !== "age") return true;
+    for (const { call } of this.#pending.values()) if (call?.question.method !== "age") return true;
     return false;
   }
 
   /** Ends calls whose deadline has passed. They are in the order of ids, not of deadlines. */
   tick(now: Instant): void {
     this.#large.tick(now);
+    this.#notices.flush();
     for (const [id, pending] of this.#pending) {
-      if (pending.deadline > now) continue;
-      this.#pending.delete(id);
-      const { to, belated } = pending;
-      if (belated !== undefined && this.#belated.size < limits.peerCallsMax) {
-        this.#belated.set(id, { to, until: after(now, lateMs), take: belated });
+      const { call } = pending;
+      if (call === undefined) continue;
+      const { to, deadline, late, decode, isOverdue } = call.question;
+      if (deadline > now) {
+        if (call.resend === undefined && isOverdue?.(now) === true) askToResend(call, "overdue");
+        continue;
       }
-      pending.end(undefined);
+      this.#close(id, pending);
+      if (late !== undefined && this.#belated.size < limits.peerCallsMax) {
+        const take = (answer: Uint8Array): void => late(decode(answer));
+        this.#belated.set(id, { to, until: after(now, lateMs), take });
+      }
+      call.done({ kind: "timed-out" });
     }
     for (const [id, { until }] of this.#belated) {
       if (until > now) break;
@@ -236,20 +308,33 @@ export class PeerCalls {
     const open = [...this.#pending.values()];
     this.#pending.clear();
     this.#belated.clear();
-    for (const pending of open) pending.end(undefined);
+    for (const { call } of open) call?.done({ kind: "timed-out" });
   }
+}
+
+function encodeCall(
+  id: number,
+  method: CallMethod,
+  remaining: Duration,
+  payload: Uint8Array,
+): Uint8Array {
+  const writer = new Writer(payload.length + 24);
+  writer.varint(id).u8(methods.indexOf(method)).varint(Math.ceil(remaining));
+  return writer.raw(payload).finishPooled();
+}
+
+function askToResend(call: OpenCall | undefined, reason: ResendReason): void {
+  if (call === undefined || call.resend === "lost") return;
+  call.resend = reason;
+  call.question.onResend?.(reason);
 }
 
 /** @throws {DecodeError} after telling the caller, so that the malformed answer is reported too */
 function answered<Answer>(
   question: Question<Answer>,
-  payload: Uint8Array | undefined,
+  payload: Uint8Array,
   done: (outcome: CallOutcome<Answer>) => void,
 ): void {
-  if (payload === undefined) {
-    done({ kind: "timed-out" });
-    return;
-  }
   let answer: Answer;
   try {
     answer = question.decode(payload);

@@ -55,6 +55,11 @@ export type PeerTransport = {
   /** Sets the handler of all received messages. Call it once, before anything is sent. */
   onMessage(handler: (from: NodeId, message: PeerMessage, process: string) => void): void;
   /**
+   * Sets the listener for losses: calls or answers that were accepted for a peer may not arrive, or
+   * a connection to it has ended. The sender of a lost one is always notified, never within `send`.
+   */
+  onLoss(listener: (peer: NodeId) => void): void;
+  /**
    * Sets a node's present addresses ("host:port"), the likeliest first. They replace the earlier
    * ones. The others are tried in turn while the node does not answer.
    */

@@ -1,8 +1,8 @@
 // Routes data requests: runs each locally, forwards it once to the shard's primary, or queues it
 // until there is one. Every request gets a response or an error by its deadline.
 
-import { after, earlier, type Instant } from "../base/time.js";
-import type { CallOutcome } from "../driver/peer-calls.js";
+import type { Instant } from "../base/time.js";
+import type { CallOutcome, ResendReason } from "../driver/peer-calls.js";
 import { nearTerms } from "../driver/shard/near-terms.js";
 import type { Executed, Respond } from "../driver/shard/shard-call.js";
 import type { CacheError, ErrorCode } from "../model/cache-error.js";
@@ -38,28 +38,19 @@ import {
   asOf,
   type ExecuteOptions,
   extendDeadlines,
+  type Forward,
   longDeadlineOf,
   type RequestContext,
   RunningForwards,
+  renewOwnerWait,
   requestContextOf,
 } from "./request-context.js";
 import { afterUnknownAttempt, mayRetry, Refusals } from "./request-errors.js";
 import { shardOf } from "./request-shard.js";
+import { EarlierAttempts, resendTimer } from "./resends.js";
 
 /** The most parked requests that continue in one turn. Thousands would block it. */
 const resumedAtOnce = 512;
-/** Milliseconds for one forward before the owner is looked up again. */
-const forwardMs = 1000;
-
-/** One attempt of a request at another node. */
-type Forward = {
-  readonly ongoing: RequestContext;
-  readonly attempt: number;
-  readonly shard: ShardId;
-  readonly askedAt: Instant;
-  /** Only for a read whose response may be remembered. */
-  readonly askedWall: number | undefined;
-};
 
 /** The entry point of the data plane on one node. */
 export class CacheService {
@@ -98,6 +89,7 @@ export class CacheService {
     });
     this.#batches = new ForwardBatches(node, {
       conclude: (forward, outcome) => this.#conclude(forward, outcome),
+      resend: (forward, reason) => this.#resend(forward, reason),
       serve: (request, terms, respond) => peers.serveBatched(request, terms, respond),
     });
     node.onProgress(() => this.#progress());
@@ -333,43 +325,69 @@ export class CacheService {
     if (valueBytesOf(ongoing.request) > limits.stepBytesMax) extendDeadlines(ongoing);
     // ⚑ forward-has-identity
     if (!isRead(ongoing.request)) this.#mint(ongoing);
-    const { attempt, options } = ongoing;
-    ongoing.forwarded = { shard: shard.id, epoch: shard.epoch, to };
-    this.#forwards.add(ongoing);
-    const { caller } = options;
-    if (caller !== undefined) caller.onLeave = () => endForwardedWait(this.#node, ongoing);
+    const { caller, deadline, trace } = ongoing.options;
     const request = asOf(ongoing.request, ongoing.begun, now);
     const isBounded = request.kind === "get" && request.readMode === "bounded";
     const askedWall = isBounded ? this.#node.clock.wall() : undefined;
-    const forward = { ongoing, attempt, shard: shard.id, askedAt: now, askedWall };
-    const usual = after(now, forwardMs);
+    const { epoch } = shard;
+    const forward = { ongoing, shard: shard.id, epoch, to, askedAt: now, askedWall };
+    if (caller !== undefined) caller.onLeave = () => endForwardedWait(this.#node, forward);
+    ongoing.forwarded = forward;
+    this.#forwards.add(ongoing);
     const { clusterVersion } = this.#node.state;
-    if (clusterVersion >= forwardBatchesSince && options.deadline >= usual && mayBatch(ongoing)) {
-      this.#batches.add(to, shard.epoch, request, usual, forward);
+    if (clusterVersion >= forwardBatchesSince && mayBatch(ongoing, now)) {
+      this.#batches.add(to, epoch, request, deadline, forward);
       return;
     }
     this.#node.metrics.count("holdfast_forwards_total");
-    // A request that waits for others has a good reason to be slow.
     const waitMs = ongoing.isLong ? limits.longDeadlineMs + waitMsOf(request) : waitMsOf(request);
-    const deadline = earlier(options.deadline, after(usual, waitMs));
+    const { serveBy, isOverdue } = resendTimer(this.#node, deadline, waitMs);
     const { method, question, answer } = forwardFormatOf(clusterVersion);
-    const payload = question.encodePooled({ epoch: shard.epoch, request, trace: options.trace });
+    const payload = question.encodePooled({ epoch, request, trace });
     const { decode } = answer;
     const late =
       ongoing.request.kind === "load"
         ? (belated: ForwardAnswer) => this.#unheard(ongoing.request, belated)
         : undefined;
-    this.#node.calls.call({ to, method, payload, deadline, decode, late }, (outcome) => {
-      this.#conclude(forward, outcome);
-    });
+    const onResend = (reason: ResendReason): void => this.#resend(forward, reason);
+    const call = { to, method, payload, deadline, decode, late, serveBy, isOverdue, onResend };
+    this.#node.calls.call(call, (outcome) => this.#conclude(forward, outcome));
+    // A blocked request gets no prompt reply, so the parked ones must not wait for that.
+    if (waitMs > 0 && ongoing.forwarded === forward) this.#askedInVain.delete(shard.id);
+  }
+
+  /** The request continues without the reply to this attempt, which may have taken effect. */
+  #supersede(forward: Forward): void {
+    const { ongoing } = forward;
+    this.#forwards.delete(ongoing);
+    ongoing.forwarded = undefined;
+    if (isRead(ongoing.request)) return;
+    ongoing.maybeDone = true;
+    ongoing.earlier ??= new EarlierAttempts();
+    ongoing.earlier.add(forward.epoch, forward);
+  }
+
+  #resend(forward: Forward, reason: ResendReason): void {
+    const { ongoing, shard } = forward;
+    if (ongoing.forwarded === forward && !ongoing.done) {
+      this.#supersede(forward);
+      if (reason === "lost") renewOwnerWait(ongoing, this.#node.clock.now());
+      this.#noteInVain(shard);
+      this.#park(ongoing, shard);
+    }
+    if (reason === "lost") ongoing.earlier?.end(forward.epoch, forward);
   }
 
   #conclude(forward: Forward, outcome: CallOutcome<ForwardAnswer>): void {
-    const { ongoing, askedAt, askedWall } = forward;
+    const { ongoing, epoch, askedAt, askedWall } = forward;
     const { request } = ongoing;
     const answer = outcome.kind === "answered" ? outcome.answer : undefined;
-    if (forward.attempt !== ongoing.attempt || ongoing.done) {
-      if (answer !== undefined) this.#unheard(request, answer);
+    if (ongoing.forwarded !== forward || ongoing.done) {
+      ongoing.earlier?.end(epoch, forward, answer);
+      if (answer === undefined) return;
+      const isCurrent = answer.ok && this.#node.map().shards[forward.shard]?.epoch === epoch;
+      if (isCurrent && isRead(request) && request.kind !== "load") this.#finish(ongoing, answer);
+      else this.#unheard(request, answer);
       return;
     }
     this.#forwards.delete(ongoing);
@@ -401,6 +419,10 @@ export class CacheService {
     }
     // ⚑ late-forward-is-unknown
     if (outcome.kind === "timed-out" && !isRead(ongoing.request)) ongoing.maybeDone = true;
+    if (outcome.kind === "timed-out") {
+      this.#refuse(ongoing, "NO_PRIMARY", `the primary of shard ${shard} did not respond in time`);
+      return;
+    }
     this.#noteInVain(shard);
     this.#park(ongoing, shard);
   }
@@ -418,7 +440,10 @@ export class CacheService {
 
   /** Waits until the map shows what the error says, then tries again. */
   #again(ongoing: RequestContext, error: CacheError, shard: ShardId): void {
-    if (error.outcome === "indeterminate") ongoing.maybeDone = true;
+    if (error.outcome === "indeterminate") {
+      ongoing.maybeDone = true;
+      ongoing.earlier?.add(shardOf(this.#node.map(), ongoing.request)?.epoch ?? 0);
+    }
     ongoing.lastError = error;
     this.#park(ongoing, shard);
   }
@@ -455,8 +480,7 @@ export class CacheService {
       if (forwarded === undefined) continue;
       if ((map.shards[forwarded.shard]?.epoch ?? 0) <= forwarded.epoch) continue;
       // The shard moved while the old owner had the request. Ask the new one.
-      this.#forwards.delete(ongoing);
-      if (!isRead(ongoing.request)) ongoing.maybeDone = true;
+      this.#supersede(forwarded);
       this.#dispatch(ongoing, now);
     }
     const probed = new Set<ShardId>();
@@ -563,7 +587,9 @@ export class CacheService {
     if (identity?.clientId === this.#identities.clientId) {
       this.#identities.conclude(identity.requestSeq);
     }
-    ongoing.respond(ongoing.maybeDone ? afterUnknownAttempt(executed) : executed);
+    const result = ongoing.maybeDone ? afterUnknownAttempt(executed) : executed;
+    if (ongoing.earlier === undefined) ongoing.respond(result);
+    else ongoing.earlier.respond(result, ongoing.respond);
   }
 
   /** Gives a client's mutation an identity, so that it can be repeated safely. */

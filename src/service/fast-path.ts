@@ -7,6 +7,7 @@ import { after, type Instant, longAgo } from "../base/time.js";
 import { type NamespaceRecord, readModeOf } from "../control/state/control-state.js";
 import type { ShardFastPath } from "../driver/shard/fast-path.js";
 import type { ShardTable } from "../driver/shard/shard-table.js";
+import type { ErrorCode } from "../model/cache-error.js";
 import { type DataRequest, isRead } from "../model/data-request.js";
 import type { MapVersion, NamespaceId, Slot } from "../model/ids.js";
 import { limits } from "../model/limits.js";
@@ -209,9 +210,9 @@ export class FastPath {
   }
 
   /** Adds a successful request to the listener's metrics. */
-  meter(namespace: string, kind: DataRequest["kind"], ms: number): void {
+  meter(namespace: string, kind: DataRequest["kind"], ms: number, error?: ErrorCode): void {
     const route = this.currentRouteOf(namespace);
-    if (route !== undefined) this.#meterOf(route, kind).add(ms, undefined);
+    if (route !== undefined) this.#meterOf(route, kind).add(ms, error);
   }
 
   #meterOf(route: FastPathRoute, kind: DataRequest["kind"]): MeteredRequests {

@@ -5,7 +5,7 @@
 
 import { DecodeError, Reader, Writer } from "../base/binary.js";
 import { after, type Instant } from "../base/time.js";
-import type { CallOutcome } from "../driver/peer-calls.js";
+import type { CallOutcome, ResendReason } from "../driver/peer-calls.js";
 import {
   type DataReply,
   type DataRequest,
@@ -19,10 +19,15 @@ import { limits } from "../model/limits.js";
 import type { DataNode } from "./data-node.js";
 import { type ForwardAnswer, forwardAnswerShape } from "./forward.js";
 import type { RequestContext } from "./request-context.js";
+import { resendTimer } from "./resends.js";
 
 export const forwardBatchesSince = 4;
 /** A request with more bytes of values is sent alone. */
 const batchedBytesMax = 16 * 1024;
+/** Milliseconds by which a batch may time out before one of its requests. */
+const deadlineSlackMs = 100;
+/** A request with less time is sent alone, since the slack would matter. */
+const remainingMsMin = 10 * deadlineSlackMs;
 const requestsMax = 256;
 /** Bytes after which a batch, or a part of its response, is sent. */
 const messageBytes = 128 * 1024;
@@ -32,6 +37,8 @@ const turnBytes = 2 * 1024 * 1024;
 export type ForwardBatchesOptions<Sent> = {
   /** Called once for each request that was added. */
   readonly conclude: (sent: Sent, outcome: CallOutcome<ForwardAnswer>) => void;
+  /** The request should be sent again. It is still concluded later. */
+  readonly resend: (sent: Sent, reason: ResendReason) => void;
   /** Runs another node's request, and calls `respond` once. */
   readonly serve: (
     request: DataRequest,
@@ -52,7 +59,8 @@ type Received = { readonly at: number; readonly epoch: number; readonly request:
 type Part = readonly { readonly at: number; readonly answer: ForwardAnswer }[];
 
 /** Whether a forward needs no deadline, trace or late response of its own. */
-export function mayBatch({ request, options, isLong }: RequestContext): boolean {
+export function mayBatch({ request, options, isLong }: RequestContext, now: Instant): boolean {
+  if (options.deadline - now < remainingMsMin) return false;
   if (isLong || options.trace !== undefined || request.kind === "load") return false;
   return waitMsOf(request) === 0 && valueBytesOf(request) <= batchedBytesMax;
 }
@@ -61,9 +69,9 @@ export function mayBatch({ request, options, isLong }: RequestContext): boolean 
 export class ForwardBatches<Sent> {
   readonly #node: DataNode;
   readonly #options: ForwardBatchesOptions<Sent>;
-  /** At most one for each node. */
   #open: Batch<Sent>[] = [];
-  #inFlight = 0;
+  /** Requests that wait for each node. */
+  readonly #inFlight = new Map<NodeId, number>();
 
   constructor(node: DataNode, options: ForwardBatchesOptions<Sent>) {
     this.#node = node;
@@ -74,22 +82,28 @@ export class ForwardBatches<Sent> {
     });
   }
 
-  /** @param deadline of the attempt; that of the batch's first request applies */
   add(to: NodeId, epoch: number, request: DataRequest, deadline: Instant, sent: Sent): void {
-    if (this.#inFlight >= limits.peerCallsMax) {
+    if ((this.#inFlight.get(to) ?? 0) >= limits.peerCallsMax) {
       this.#options.conclude(sent, { kind: "unsent" });
       return;
     }
     const batch = this.#batchFor(to, deadline);
     dataRequest.write(batch.writer.varint(epoch), request);
-    this.#inFlight++;
+    this.#count(to, 1);
     if (batch.requests.push(sent) < requestsMax && batch.writer.length < messageBytes) return;
     this.#open = this.#open.filter((one) => one !== batch);
     this.#send(batch);
   }
 
+  #count(to: NodeId, change: number): void {
+    this.#inFlight.set(to, (this.#inFlight.get(to) ?? 0) + change);
+  }
+
   #batchFor(to: NodeId, deadline: Instant): Batch<Sent> {
-    for (const batch of this.#open) if (batch.to === to) return batch;
+    for (const batch of this.#open) {
+      const slack = deadline - batch.deadline;
+      if (batch.to === to && slack >= 0 && slack <= deadlineSlackMs) return batch;
+    }
     const batch = { to, deadline, writer: new Writer().at(forwardBatchesSince), requests: [] };
     if (this.#open.push(batch) === 1) this.#node.timers.soon(this.#sendAll);
     return batch;
@@ -103,19 +117,27 @@ export class ForwardBatches<Sent> {
 
   #send({ to, deadline, writer, requests }: Batch<Sent>): void {
     let left = requests.length;
+    let isResent = false;
     const conclude = (at: number, outcome: CallOutcome<ForwardAnswer>): void => {
       const sent = requests[at];
       if (sent === undefined) return;
       requests[at] = undefined;
       left--;
-      this.#inFlight--;
+      if (!isResent) this.#count(to, -1);
       this.#options.conclude(sent, outcome);
     };
+    const onResend = (reason: ResendReason): void => {
+      if (!isResent) this.#count(to, -left);
+      isResent = true;
+      for (const sent of requests) if (sent !== undefined) this.#options.resend(sent, reason);
+    };
+    const timer = resendTimer(this.#node, deadline);
     const payload = writer.finishPooled();
     const isComplete = (): boolean => left === 0;
     const method = "data-batch";
     this.#node.metrics.count("holdfast_forwards_total", left);
-    this.#node.calls.call({ to, method, payload, deadline, decode, isComplete }, (outcome) => {
+    const call = { to, method, payload, deadline, decode, isComplete, onResend, ...timer } as const;
+    this.#node.calls.call(call, (outcome) => {
       if (outcome.kind !== "answered") {
         for (let at = 0; at < requests.length; at++) conclude(at, outcome);
       } else

@@ -2,23 +2,26 @@
 // (PROTOCOL §16). Requests that queue up behind a remote one are sent as a batch to a node near
 // their primaries, which runs them one after another.
 //
-// Invariant: a request starts only after its predecessor has a response. If a batch gets no
-// response, this node repeats its requests with the same identities, so each takes effect once even
+// Invariant: a request starts only after its predecessor has a response. If a batch is
+// lost, this node repeats its requests with the same identities, so each takes effect once even
 // while the other node is still running them.
 
 import { bytes, list, message } from "../base/shape.js";
 import { after, type Instant } from "../base/time.js";
+import type { CallOutcome, ResendReason } from "../driver/peer-calls.js";
 import type { Executed, Respond } from "../driver/shard/shard-call.js";
 import { CacheError } from "../model/cache-error.js";
 import { type DataRequest, dataRequest, valueBytesOf } from "../model/data-request.js";
 import { IdentitySource } from "../model/identity-source.js";
 import { clientId, type NodeId } from "../model/ids.js";
+import { limits } from "../model/limits.js";
 import type { Timers } from "../ports/timers.js";
 import type { ClientCache } from "./client-cache.js";
 import type { DataNode } from "./data-node.js";
 import { forwardFormatOf } from "./forward.js";
 import type { ExecuteOptions, QueuedRequest, RequestQueue } from "./request-context.js";
 import { shardOf } from "./request-shard.js";
+import { EarlierAttempts, hasFailed, resendTimer } from "./resends.js";
 
 const batchesSince = 4;
 const batchRequest = message(list(dataRequest), undefined, batchesSince);
@@ -28,8 +31,10 @@ const { answer: response } = forwardFormatOf(batchesSince);
 
 /** Bytes of requests or responses after which a batch ends. */
 const batchBytesMax = 512 * 1024;
-/** The time for a batch. No request starts in its second half. */
-const batchMs = 2000;
+/** No request of a batch starts later than this. */
+const batchMs = 1000;
+/** Milliseconds reserved for the response, which must arrive before the sender gives up. */
+const responseMs = 500;
 /** Milliseconds of local requests after which other work gets a turn. */
 const sliceMs = 5;
 
@@ -175,29 +180,69 @@ export class OrderedRequests implements ClientCache {
       one.request = { ...one.request, identity: this.#identities.next() };
     }
     const payload = batchRequest.encodePooled(batch.map(({ request }) => request));
-    const deadline = after(clock.now(), batchMs);
+    const deadline = after(clock.now(), limits.defaultDeadlineMs);
     const decode = (encoded: Uint8Array): Executed[] =>
       batchResponse.decode(encoded).map(response.decode);
-    metrics.count("holdfast_forwards_total");
-    calls.call({ to, method: "ordered", payload, deadline, decode }, (outcome) => {
-      const responses = outcome.kind === "answered" ? outcome.answer : [];
-      for (const [at, one] of batch.entries()) {
-        const executed = responses[at];
-        if (executed?.ok === true) {
-          queue.waiting.shift();
-          one.options.past?.answered(one.request, executed.reply);
-          this.#respond(one, executed);
-        } else if (executed !== undefined || outcome.kind !== "answered") {
-          // It is retried alone, with the full deadline and the usual failover handling.
-          const isUnknown =
-            executed?.ok === false
-              ? executed.error.outcome !== "refused"
-              : outcome.kind !== "unsent";
-          one.options = { ...one.options, isRepeated: isUnknown };
-        }
+    const shards = batch.map(({ request }) => shardOf(this.#node.map(), request));
+    const { serveBy, isOverdue: isLate } = resendTimer(this.#node, deadline, batchMs);
+    const isOverdue = (now: Instant): boolean =>
+      isLate?.(now) === true || (shards[0] !== undefined && hasFailed(this.#node, shards[0]));
+    let isResent = false;
+    const endAttempts = (responses: readonly Executed[]): void => {
+      for (const [at, { options }] of batch.entries()) {
+        options.earlier?.end(shards[at]?.epoch ?? 0, batch, responses[at]);
       }
-      this.#continue(clock.now(), (since) => this.#advance(queue, since));
-    });
+    };
+    const onResend = (reason: ResendReason): void => {
+      if (!isResent) {
+        isResent = true;
+        for (const [at, one] of batch.entries()) {
+          const earlier = new EarlierAttempts();
+          earlier.add(shards[at]?.epoch ?? 0, batch);
+          one.options = { ...one.options, earlier };
+        }
+        this.#conclude(batch, queue, { kind: "timed-out" });
+      }
+      if (reason === "lost") endAttempts([]);
+    };
+    metrics.count("holdfast_forwards_total");
+    calls.call(
+      { to, method: "ordered", payload, deadline, decode, serveBy, isOverdue, onResend },
+      (outcome) => {
+        if (isResent) endAttempts(outcome.kind === "answered" ? outcome.answer : []);
+        else if (outcome.kind === "timed-out") this.#timeOut(batch.length, queue);
+        else this.#conclude(batch, queue, outcome);
+      },
+    );
+  }
+
+  #timeOut(count: number, queue: RequestQueue): void {
+    const text = "the primary did not respond in time; the write may have taken effect";
+    const error = new CacheError("INDETERMINATE", text);
+    for (const one of queue.waiting.splice(0, count)) this.#respond(one, { ok: false, error });
+    this.#advance(queue, this.#node.clock.now());
+  }
+
+  #conclude(
+    batch: readonly QueuedRequest[],
+    queue: RequestQueue,
+    outcome: CallOutcome<Executed[]>,
+  ): void {
+    const responses = outcome.kind === "answered" ? outcome.answer : [];
+    for (const [at, one] of batch.entries()) {
+      const executed = responses[at];
+      if (executed?.ok === true) {
+        queue.waiting.shift();
+        one.options.past?.answered(one.request, executed.reply);
+        this.#respond(one, executed);
+      } else if (executed !== undefined || outcome.kind !== "answered") {
+        // It is retried alone, with the full deadline and the usual failover handling.
+        const isUnknown =
+          executed?.ok === false ? executed.error.outcome !== "refused" : outcome.kind !== "unsent";
+        one.options = { ...one.options, isRepeated: isUnknown };
+      }
+    }
+    this.#continue(this.#node.clock.now(), (since) => this.#advance(queue, since));
   }
 
   #respond({ request, respond }: QueuedRequest, executed: Executed): void {
@@ -214,8 +259,8 @@ export class OrderedRequests implements ClientCache {
     reply: (payload: Uint8Array) => void,
   ): void {
     const { clock } = this.#node;
-    // The response must arrive before the sender gives up.
-    const options = { deadline: after(end, -batchMs / 4), mayForward: true, epoch: 0 };
+    const startBy = after(clock.now(), batchMs);
+    const options = { deadline: after(end, -responseMs), mayForward: true, epoch: 0 };
     const responses: Uint8Array[] = [];
     let size = 0;
     const run = (since: Instant): void => {
@@ -227,7 +272,7 @@ export class OrderedRequests implements ClientCache {
         );
         size += encoded.length;
         const isLast = responses.push(encoded) === requests.length || !executed.ok;
-        if (isLast || size > batchBytesMax || clock.now() > end - batchMs / 2) {
+        if (isLast || size > batchBytesMax || clock.now() > startBy) {
           reply(batchResponse.encodePooled(responses));
         } else this.#continue(since, run);
       });

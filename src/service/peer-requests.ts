@@ -10,7 +10,7 @@ import type { ClientId, ShardId } from "../model/ids.js";
 import type { DataNode } from "./data-node.js";
 import { DirectCall } from "./direct-call.js";
 import { type ForwardAnswer, type ForwardFormat, forwardFormats } from "./forward.js";
-import type { ExecuteOptions, RequestContext } from "./request-context.js";
+import type { ExecuteOptions, Forward } from "./request-context.js";
 import { shardRecordOf } from "./request-errors.js";
 
 const endWaitMs = 1000;
@@ -91,9 +91,9 @@ export class PeerRequests {
 }
 
 /** The caller of a step has left, and must take nothing from those who still wait. */
-export function endForwardedWait(node: DataNode, { request, forwarded }: RequestContext): void {
-  if (forwarded === undefined || request.kind !== "step" || request.identity === undefined) return;
-  const { shard, to } = forwarded;
+export function endForwardedWait(node: DataNode, { ongoing, shard, to }: Forward): void {
+  const { request, done } = ongoing;
+  if (done || request.kind !== "step" || request.identity === undefined) return;
   const payload = endedWait.encode({ shard, ...request.identity });
   const deadline = after(node.clock.now(), endWaitMs);
   const question = {

@@ -1,6 +1,6 @@
 // One data request while this node handles it, and the options of its caller.
 
-import { after, type Instant, later } from "../base/time.js";
+import { after, earlier, type Instant, later } from "../base/time.js";
 import type { Respond } from "../driver/shard/shard-call.js";
 import type { CacheError } from "../model/cache-error.js";
 import { type DataRequest, waitMsOf } from "../model/data-request.js";
@@ -9,6 +9,7 @@ import { limits } from "../model/limits.js";
 import type { TraceContext } from "../model/trace-context.js";
 import type { DirectCall } from "./direct-call.js";
 import type { ReadYourWrites } from "./read-your-writes.js";
+import type { EarlierAttempts } from "./resends.js";
 
 /** A caller that may leave while its request waits. */
 export class Caller {
@@ -57,6 +58,8 @@ export type ExecuteOptions = {
   readonly epoch: number;
   /** Whether an earlier attempt may have taken effect. A refusal must then not claim otherwise. */
   readonly isRepeated?: boolean | undefined;
+  /** Such attempts whose replies may still arrive. */
+  readonly earlier?: EarlierAttempts | undefined;
   /**
    * Milliseconds to wait for an owner. Default: `limits.ownerWaitMs`, after which most callers try
    * another node.
@@ -81,6 +84,17 @@ export type ExecuteOptions = {
   readonly trace?: TraceContext | undefined;
 };
 
+/** One attempt of a request at another node. */
+export type Forward = {
+  readonly ongoing: RequestContext;
+  readonly shard: ShardId;
+  readonly epoch: number;
+  readonly to: NodeId;
+  readonly askedAt: Instant;
+  /** Only for a read whose response may be remembered. */
+  readonly askedWall: number | undefined;
+};
+
 export type RequestContext = {
   request: DataRequest;
   options: ExecuteOptions;
@@ -88,14 +102,15 @@ export type RequestContext = {
   /** When this node stops waiting for an owner. */
   ownerDeadline: Instant;
   readonly begun: Instant;
-  /** Counts the attempts. Answers to earlier ones are ignored. */
+  /** Counts the attempts. */
   attempt: number;
   /** Whether an earlier attempt may have taken effect. */
   maybeDone: boolean;
+  earlier: EarlierAttempts | undefined;
   /** The error of the last owner that was asked. */
   lastError: CacheError | undefined;
-  /** A running forward: the shard and its epoch, and who was asked. */
-  forwarded: { readonly shard: ShardId; readonly epoch: number; readonly to: NodeId } | undefined;
+  /** The present attempt, if it is at another node. */
+  forwarded: Forward | undefined;
   /** Its position among the running forwards; −1 = it is none of them. */
   forwardAt: number;
   /** Whether another node of the region was asked for what its copy has. */
@@ -129,6 +144,7 @@ export function requestContextOf(
     ownerDeadline: after(begun, ownerWaitMs(request, options, begun)),
     attempt: 0,
     maybeDone: options.isRepeated === true,
+    earlier: options.earlier,
     lastError: undefined,
     forwarded: undefined,
     forwardAt: -1,
@@ -151,6 +167,16 @@ function ownerWaitMs(
   if (request.kind === "step" && waitMs > 0) return mayForward ? left : left * forwardedWaitShare;
   const most = Math.max(wished, Math.min(waitMs, limits.ownerWaitOfLoadsMs));
   return Math.min(most, mayForward ? left : left * forwardedWaitShare);
+}
+
+/** Milliseconds that a request has at least to be resent after a lost message. */
+const reconnectMs = 500;
+
+/** Time spent waiting for a reply must not use up the time for reconnecting or a failover. */
+export function renewOwnerWait(context: RequestContext, now: Instant): void {
+  const { request, options } = context;
+  const ms = waitMsOf(request) > 0 ? ownerWaitMs(request, options, now) : reconnectMs;
+  context.ownerDeadline = earlier(options.deadline, later(context.ownerDeadline, after(now, ms)));
 }
 
 /** The request with what is left of its wait. */

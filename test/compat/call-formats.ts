@@ -30,13 +30,8 @@ function callsFrom(id: number): { calls: PeerCalls; sent: PeerMessage[] } {
   const calls = new PeerCalls({
     transport: {
       send: (_to, _lane, message) => sent.push(message) > 0,
-      onMessage: () => undefined,
-      setAddress: () => undefined,
-      setCluster: () => undefined,
-      successor: () => undefined,
-      onMeeting: () => undefined,
+      onLoss: () => undefined,
       factsOf: () => undefined,
-      setVersion: () => undefined,
     },
     clock: { now: () => 0 as Instant, wall: () => 0 },
     identity: { unique: () => (id - 1).toString(16).padStart(12, "0").padEnd(32, "0") },

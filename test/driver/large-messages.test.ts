@@ -14,7 +14,11 @@ function echo(lost?: number): { outcome: CallOutcome<boolean> | undefined; queue
   const queue: (PeerMessage & { readonly to: string })[] = [];
   const send = (to: string, _lane: string, message: PeerMessage) =>
     queue.push({ to, ...message }) > 0;
-  const ports = { transport: { send }, clock: { now: () => now }, identity: { unique: () => "1" } };
+  const ports = {
+    transport: { onLoss: () => undefined, factsOf: () => undefined, send },
+    clock: { now: () => now },
+    identity: { unique: () => "1" },
+  };
   const [n1, n2] = [new PeerCalls(ports as never), new PeerCalls(ports as never)];
   n2.serve("data", ({ payload, reply }) => reply(payload));
   let outcome: CallOutcome<boolean> | undefined;

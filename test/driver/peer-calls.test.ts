@@ -4,7 +4,9 @@ import { DecodeError } from "../../src/base/binary.js";
 import { fromUtf8, utf8 } from "../../src/base/bytes.js";
 import { type Instant, instant } from "../../src/base/time.js";
 import { type CallOutcome, PeerCalls } from "../../src/driver/peer-calls.js";
+import { spokenVersions } from "../../src/model/cluster-version.js";
 import { type NodeId, nodeId } from "../../src/model/ids.js";
+import { limits } from "../../src/model/limits.js";
 import type { PeerMessage } from "../../src/ports/peer-transport.js";
 
 type Sent = { readonly to: NodeId; readonly message: PeerMessage };
@@ -15,20 +17,19 @@ const n2 = nodeId("n2");
 /** One process of a node, whose messages lie in `sent` until the test delivers them. */
 function processOf(uniqueId: string, connected = true) {
   const sent: Sent[] = [];
+  const link = { accepts: connected, lose: (_peer: NodeId): void => undefined };
+  const resent: string[] = [];
   let now: Instant = instant(0);
   const calls = new PeerCalls({
     transport: {
       send: (to, _lane, message) => {
-        if (connected) sent.push({ to, message });
-        return connected;
+        if (link.accepts) sent.push({ to, message });
+        return link.accepts;
       },
-      onMessage: () => undefined,
-      setAddress: () => undefined,
-      setCluster: () => undefined,
-      successor: () => undefined,
-      onMeeting: () => undefined,
-      factsOf: () => undefined,
-      setVersion: () => undefined,
+      onLoss: (listener) => {
+        link.lose = listener;
+      },
+      factsOf: () => ({ versions: spokenVersions, holdsVersion: false }),
     },
     clock: { now: () => now, wall: () => now },
     identity: { unique: () => uniqueId },
@@ -41,13 +42,15 @@ function processOf(uniqueId: string, connected = true) {
       payload: utf8(text),
       deadline: instant(100),
     } as const;
-    calls.call({ ...question, decode }, (outcome) => outcomes.push(outcome));
+    calls.call({ ...question, decode, onResend: () => resent.push(text) }, (outcome) =>
+      outcomes.push(outcome),
+    );
   };
   const pass = (to: number): void => {
     now = instant(to);
     calls.tick(now);
   };
-  return { calls, sent, outcomes, ask, pass };
+  return { calls, sent, outcomes, ask, pass, link, resent };
 }
 
 const idOf = (first: string): string => first.padEnd(32, "0");
@@ -134,4 +137,39 @@ it("hands an answer that comes too late to whom it concerns, once", () => {
   asker.calls.receiveAnswer(n2, answer);
   asker.calls.receiveAnswer(n2, answer);
   expect([late, outcomes]).toEqual([["lease"], ["timed-out"]]);
+});
+
+it("reports a lost connection once, and still delivers the answer", () => {
+  const [asker, server] = [processOf(idOf("a")), echo(idOf("b"))];
+  asker.ask("hello");
+  asker.link.lose(nodeId("n3"));
+  expect(asker.resent).toEqual([]);
+  asker.link.lose(n2);
+  asker.link.lose(n2);
+  server.calls.receiveCall(n1, payloadOf(asker.sent[0]));
+  asker.calls.receiveAnswer(n2, payloadOf(server.sent[0]));
+  expect(asker.resent).toEqual(["hello"]);
+  expect(asker.outcomes).toEqual([{ kind: "answered", answer: "hello" }]);
+});
+
+it("reports an answer that the server's queue rejected, and no earlier or later one", () => {
+  const [asker, server] = [processOf(idOf("a")), echo(idOf("b"))];
+  for (const text of ["queued", "dropped", "in flight"]) asker.ask(text);
+  server.calls.receiveCall(n1, payloadOf(asker.sent[0]));
+  server.link.accepts = false;
+  server.calls.receiveCall(n1, payloadOf(asker.sent[1]));
+  server.pass(10);
+  server.link.accepts = true;
+  server.pass(20);
+  server.pass(30);
+  expect(server.sent).toHaveLength(2);
+  asker.calls.receiveAnswer(n2, payloadOf(server.sent[0]));
+  asker.calls.receiveCall(n2, payloadOf(server.sent[1]));
+  expect(asker.resent).toEqual(["dropped"]);
+});
+
+it("reports a large call whose parts cannot be sent", () => {
+  const asker = processOf(idOf("a"), false);
+  asker.ask("x".repeat(limits.messageBytesMax));
+  expect(asker.resent).toHaveLength(1);
 });

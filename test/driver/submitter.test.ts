@@ -27,15 +27,10 @@ function strandedNode(voters: readonly NodeId[], leader?: NodeId, state?: Contro
   const clock = new SimClock({ scheduler, process, rate: 1, offset: 1000, wallOffset: 0 });
   const timers = new SimTimers({ scheduler, process, clock, random, lateMsMax: 0 });
   const asked: NodeId[] = [];
-  const transport: PeerTransport = {
+  const transport: Pick<PeerTransport, "send" | "onLoss" | "factsOf"> = {
     send: (to) => asked.push(to) > 0,
-    onMessage: () => undefined,
-    setAddress: () => undefined,
-    setCluster: () => undefined,
-    successor: () => undefined,
-    onMeeting: () => undefined,
+    onLoss: () => undefined,
     factsOf: () => undefined,
-    setVersion: () => undefined,
   };
   const calls = new PeerCalls({ transport, clock, identity: { unique: () => "0123456789abcdef" } });
   const machine = new ControlMachine(() => expect.unreachable());

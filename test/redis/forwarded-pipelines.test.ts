@@ -87,7 +87,8 @@ describe("at a node that forwards", () => {
       call(question, (outcome) => {
         seen.open -= open;
         open = 0;
-        done(isLost(number) ? { kind: "timed-out" } : outcome);
+        if (isLost(number)) question.onResend?.("lost");
+        else done(outcome);
       });
     });
     return seen;
@@ -297,7 +298,7 @@ describe("at a node that forwards", () => {
     const call = calls.call.bind(calls);
     vi.spyOn(calls, "call").mockImplementation((question, done) => {
       const isLost = question.method === "data-commands" && random.chance(0.3);
-      call(question, (outcome) => done(isLost ? { kind: "timed-out" } : outcome));
+      call(question, (outcome) => (isLost ? question.onResend?.("lost") : done(outcome)));
     });
     const retried = vi.spyOn(BatchedCommands.prototype, "conclude");
     const replies: string[] = [];

@@ -72,13 +72,8 @@ function stand(refused: number, clusterVersion: number) {
       clock: { now: () => now, wall: () => 0 },
       identity: { unique: () => "0".repeat(32) },
       transport: {
-        onMessage: () => undefined,
-        setAddress: () => undefined,
-        setCluster: () => undefined,
-        successor: () => undefined,
-        onMeeting: () => undefined,
+        onLoss: () => undefined,
         factsOf: () => undefined,
-        setVersion: () => undefined,
         send: (to, _lane, { kind, payload }) => {
           if (kind === "call") sent.push(to);
           const peer = all.get(to);

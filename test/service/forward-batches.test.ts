@@ -25,11 +25,13 @@ function pair(padding = "") {
       turns.push(() => peer()[kind === "call" ? "receiveCall" : "receiveAnswer"](self, payload));
       return true;
     };
-    const transport = { send } as unknown as PeerTransport;
+    const transport = { send, onLoss: () => undefined } as unknown as PeerTransport;
     const calls = new PeerCalls({ clock, transport, identity: { unique: () => "0".repeat(32) } });
     const timers = { soon: (work: () => void) => turns.push(work) };
-    const node = { clock, calls, timers, metrics: { count: () => undefined } };
+    const state = { clusterVersion: 5 };
+    const node = { state, clock, calls, timers, metrics: { count: () => undefined } };
     const batches = new ForwardBatches<string>(node as unknown as DataNode, {
+      resend: () => undefined,
       conclude: (key, outcome) => {
         const isError = outcome.kind === "answered" && !outcome.answer.ok;
         outcomes.push(`${key}: ${isError ? outcome.answer.error.message : outcome.kind}`);

@@ -55,13 +55,8 @@ function stand() {
     clock,
     identity,
     transport: {
-      onMessage: () => undefined,
-      setAddress: () => undefined,
-      setCluster: () => undefined,
-      successor: () => undefined,
-      onMeeting: () => undefined,
+      onLoss: () => undefined,
       factsOf: () => undefined,
-      setVersion: () => undefined,
       send: (to, _lane, { payload }: PeerMessage) => {
         line.calls++;
         if (!line.isUp) return false;

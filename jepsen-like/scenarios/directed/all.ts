@@ -43,6 +43,7 @@ import { inSyncScenarios } from "./replication-in-sync.js";
 import { rewindScenarios } from "./replication-rewind.js";
 import { streamScenarios } from "./replication-stream.js";
 import { unackedScenarios } from "./replication-unacked.js";
+import { resendScenarios } from "./resends.js";
 import { restartScenarios } from "./restarts.js";
 import { serviceScenarios } from "./service-requests.js";
 import { splitScenarios } from "./splits.js";
@@ -100,6 +101,7 @@ export const directedScenarios: readonly Directed[] = [
   ...whatFailsScenarios,
   ...stepScenarios,
   ...longStepScenarios,
+  ...resendScenarios,
   ...trackingScenarios,
   ...batchedCommandScenarios,
   ...redisScenarios,

@@ -18,7 +18,7 @@ import type { Stage } from "./stage.js";
 import { pairIn, run, step } from "./steps.js";
 
 /** Starts requests as a Redis listener does. The returned function waits for their replies. */
-function start(
+export function start(
   stage: Stage,
   node: SimNode,
   requests: readonly DataRequest[],

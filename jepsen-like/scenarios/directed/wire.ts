@@ -83,7 +83,7 @@ export class Wire {
       },
       discard: () => {
         end();
-        rule.held.length = 0;
+        for (const sent of rule.held.splice(0)) this.#network.discard(sent);
       },
     };
   }
@@ -103,6 +103,7 @@ export class Wire {
       rule.seen++;
       if (rule.action === "watch") continue;
       if (rule.action === "hold") rule.held.push(sent);
+      if (rule.action === "drop") this.#network.discard(sent);
       if (rule.action === "strip") {
         for (const rest of restOf(sent, rule.match, messages)) this.#network.deliver(rest);
       }

@@ -60,6 +60,9 @@ type Endpoint = {
   cluster: ClusterId | undefined;
   successor: ClusterId | undefined;
   handler: ((from: NodeId, message: PeerMessage, process: string) => void) | undefined;
+  onLoss: ((peer: NodeId) => void) | undefined;
+  /** The peers for which a call of `onLoss` is scheduled, and its time. */
+  readonly lossDue: Map<NodeId, number>;
   /** Receives processes that connect. */
   receive: ((guest: Guest, others: readonly Guest[]) => Reception) | undefined;
   /** Hears how others received this one. */
@@ -99,6 +102,9 @@ export type Sent = {
 
 /** Virtual milliseconds until a process that was sent away asks again. */
 const askAgainMs = 100;
+/** Virtual milliseconds until a process notices a reset connection, and one that is silent. */
+const resetMs = 20;
+const silenceMs = 1500;
 
 /** All links of one cluster. */
 export class SimNetwork {
@@ -162,6 +168,8 @@ export class SimNetwork {
       cluster: undefined,
       successor: undefined,
       handler: undefined,
+      onLoss: undefined,
+      lossDue: new Map(),
       receive: undefined,
       hearReception: undefined,
       guests: new Map(),
@@ -172,11 +180,20 @@ export class SimNetwork {
       return one.process.alive && one.address !== address;
     });
     this.#endpoints.set(node, [...elsewhere, endpoint]);
+    process.onExit = () => {
+      for (const peer of endpoint.guests.keys()) {
+        const afterMs = this.#isOpenBetween(peer, endpoint) ? resetMs : silenceMs;
+        this.#reportLoss(peer, node, afterMs);
+      }
+    };
     return {
       send: (to, lane, { kind, payload }) =>
         process.alive && this.#send(endpoint, to, lane, { kind, payload: new Uint8Array(payload) }),
       onMessage: (handler) => {
         endpoint.handler = handler;
+      },
+      onLoss: (listener) => {
+        endpoint.onLoss = listener;
       },
       setAddress: (peer, ...addresses) => {
         dialled.set(peer, addresses);
@@ -285,6 +302,23 @@ export class SimNetwork {
     this.#transmit(source, { link: this.#link(from, to), lane, message, target });
   }
 
+  /** An intercepted message will never be delivered. */
+  discard({ from, to, message }: Sent): void {
+    if (!isCall(message)) return;
+    for (const source of this.#processesOf(from)) this.#reportLoss(source, to, resetMs);
+  }
+
+  #reportLoss(at: Endpoint, peer: NodeId, afterMs: number): void {
+    const due = this.#scheduler.now + afterMs + this.#distanceMs(peer, at.node);
+    if ((at.lossDue.get(peer) ?? Number.POSITIVE_INFINITY) <= due) return;
+    at.lossDue.set(peer, due);
+    this.#scheduler.at(due, () => {
+      if (at.lossDue.get(peer) !== due) return;
+      at.lossDue.delete(peer);
+      at.process.run("answer", () => at.onLoss?.(peer));
+    });
+  }
+
   cut(from: NodeId, to: NodeId, mode: CutMode): void {
     this.#link(from, to).cut = mode;
   }
@@ -340,11 +374,19 @@ export class SimNetwork {
     const target = to === source.node ? undefined : this.#endpointOf(source, to);
     if (target === undefined) return false;
     const link = this.#link(source.end, target.end);
+    // The caller's end of the connection is closed too.
+    if (link.cut === "refuse" && message.kind === "answer") {
+      this.#reportLoss(target, source.node, resetMs);
+    }
     if (link.cut === "refuse" || !agree(source, target)) return false;
     if (!this.#isReceived(source, target)) return false;
     if (this.intercept?.({ from: source.node, to, lane, message }) === true) return true;
     if (link.cut === "drop" || this.#unlucky(link)) {
       this.#lost++;
+      if (!isCall(message)) return true;
+      // Only the sender notices a single loss, which is the least that the interface promises.
+      this.#reportLoss(source, to, link.cut === "drop" ? silenceMs : resetMs);
+      if (link.cut === "drop") this.#reportLoss(target, source.node, silenceMs);
       return true;
     }
     if (link.cut === "hold") {
@@ -367,13 +409,15 @@ export class SimNetwork {
     const from = source.node;
     const distanceMs = this.#distanceMs(from, target.node);
     const delay = this.#delay(link) + distanceMs;
-    const isCall = message.kind === "call" || message.kind === "answer";
-    const queue = isCall && distanceMs > 0 ? "farCalls" : lane;
+    const queue = isCall(message) && distanceMs > 0 ? "farCalls" : lane;
     const arrival = Math.max(this.#scheduler.now + delay, link.lastArrival[queue]);
     link.lastArrival[queue] = arrival;
     this.#scheduler.at(arrival, () => {
       // Lost if the target process has died; one that only stands still gets it later.
-      if (!target.process.alive || !this.#processesOf(target.node).includes(target)) return;
+      if (!target.process.alive || !this.#processesOf(target.node).includes(target)) {
+        if (isCall(message)) this.#reportLoss(source, target.node, resetMs);
+        return;
+      }
       this.#observer({ from, to: target.node, message });
       target.process.run(message.kind, () => {
         this.#meet(source, target);
@@ -436,6 +480,10 @@ function agree(one: Endpoint, other: Endpoint): boolean {
   }
   const version = Math.max(one.version, other.version);
   return speaks(one.facts.versions, version) && speaks(other.facts.versions, version);
+}
+
+function isCall({ kind }: PeerMessage): boolean {
+  return kind === "call" || kind === "answer";
 }
 
 function guestOf({ node, address, facts }: Endpoint): Guest {

@@ -59,6 +59,8 @@ export class SimProcess {
   #doomed = false;
   /** Since when it has not stood still. */
   #awakeSince: number;
+  /** Set by the network, which closes its connections. */
+  onExit: (() => void) | undefined;
 
   constructor(options: {
     readonly scheduler: Scheduler;
@@ -135,6 +137,7 @@ export class SimProcess {
 
   /** Ends it for good; its memory is gone. */
   kill(): void {
+    if (this.#alive) this.onExit?.();
     this.#alive = false;
     this.#backlog = [];
     this.#soon.clear();

@@ -85,8 +85,11 @@ const newLane = (): Lane => ({
   running: undefined,
 });
 
-/** The time that a request must have left to be accepted as a long operation. */
-const startMsMin = limits.longDeadlineMs / 10;
+/**
+ * The time that a request must have left to be accepted as a long operation. A forwarded request
+ * has less at first, so its node extends the deadline before any work can be wasted.
+ */
+const startMsMin = limits.defaultDeadlineMs + 100;
 /** The share of its remaining time that a request may spend here. */
 const waitShare = 0.7;
 const restartsMax = 3;

@@ -591,7 +591,8 @@ export class ShardDriver {
         this.#append(evaluation.records, call.now);
       }
       const error = new CacheError(evaluation.code, evaluation.message);
-      return (evaluation.isEarly && this.#awaitRoom(request, call, error)) || refuse(call, error);
+      if (evaluation.isEarly && this.#awaitRoom(request, call, error)) return true;
+      return this.#answers.reject(call, error);
     }
     if (request.kind === "step" && (request.waitMs ?? 0) > 0) {
       const awaits = evaluation.kind === "answer" ? evaluation.awaits : undefined;

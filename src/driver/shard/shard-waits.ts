@@ -20,6 +20,8 @@ export type ShardWaitsOptions = {
   readonly run: (request: StepRequest, call: ShardCall) => boolean;
 };
 
+type StepIdentity = Pick<RequestIdentity, "clientId" | "requestSeq">;
+
 type Waiting = {
   readonly request: StepRequest;
   readonly call: ShardCall;
@@ -64,7 +66,9 @@ export class ShardWaits {
       return;
     }
     const hashes = [...new Set(keys.map((key) => store.hashOf({ namespace, key })))];
-    const since = this.#returning?.since ?? after(call.now, -(request.waitedMs ?? 0));
+    // ⚑ resent-waiter-replaces-original
+    const original = this.#returning ?? this.#takeOriginal(request, hashes);
+    const since = original?.since ?? after(call.now, -(request.waitedMs ?? 0));
     const until = after(call.now, Math.min(request.waitMs ?? 0, msMax ?? Number.POSITIVE_INFINITY));
     const one = { request, call, line, nextLine, hashes, since, until };
     this.#latest = one;
@@ -77,6 +81,19 @@ export class ShardWaits {
       queue.splice(at, 0, one);
       this.#queues.set(hash, queue);
     }
+  }
+
+  /** Ends the wait of a resent step's earlier attempt, whose reply its node no longer expects. */
+  #takeOriginal(
+    { identity, waitedMs }: StepRequest,
+    hashes: readonly number[],
+  ): Waiting | undefined {
+    if (identity === undefined || waitedMs === undefined) return undefined;
+    const original = this.#queues.get(hashes[0] ?? 0)?.find((one) => hasIdentity(one, identity));
+    if (original === undefined) return undefined;
+    this.#remove(original);
+    original.call.respond({ ok: false, error: changedHands() });
+    return original;
   }
 
   /** Notes the keys that have changed. */
@@ -105,10 +122,9 @@ export class ShardWaits {
   }
 
   /** Ends the wait of a caller that has left. */
-  end({ clientId, requestSeq }: Pick<RequestIdentity, "clientId" | "requestSeq">): void {
+  end(identity: StepIdentity): void {
     for (const one of this.#all) {
-      const { identity } = one.request;
-      if (identity?.clientId !== clientId || identity.requestSeq !== requestSeq) continue;
+      if (!hasIdentity(one, identity)) continue;
       this.#remove(one);
       one.call.respond({ ok: false, error: changedHands() });
     }
@@ -181,6 +197,10 @@ export class ShardWaits {
       if (queue.length === 0) this.#queues.delete(hash);
     }
   }
+}
+
+function hasIdentity({ request }: Waiting, { clientId, requestSeq }: StepIdentity): boolean {
+  return request.identity?.requestSeq === requestSeq && request.identity.clientId === clientId;
 }
 
 function hasLeft({ call }: Waiting): boolean {

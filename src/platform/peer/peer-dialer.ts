@@ -110,8 +110,11 @@ export class PeerDialer {
   retire(): void {
     clearTimeout(this.#timer);
     this.#connection?.retire();
-    const giveUp = (): void =>
+    const giveUp = (): void => {
+      // Without the peer's confirmation, messages may have been lost.
+      if (this.#connection !== undefined) this.#connection.isRetiring = false;
       this.#reconnectLater("timed out waiting for the peer to close a connection");
+    };
     this.#timer = setTimeout(giveUp, retireMsMax);
   }
 

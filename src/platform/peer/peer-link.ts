@@ -36,6 +36,8 @@ export type PeerLinkOptions = PeerDialerOptions & {
   readonly queueBytesMax: number;
   /** A peer may pause this long without a failover, so its responses should not be lost either. */
   readonly leaseMs: () => number;
+  /** Called when queued messages are dropped. */
+  readonly onLoss: () => void;
   readonly metrics: Metrics;
 };
 
@@ -198,6 +200,7 @@ export class PeerLink {
   #clear(): void {
     clearTimeout(this.#again);
     this.#again = undefined;
+    if (!this.#isEmpty()) this.#options.onLoss();
     for (const queue of [this.#control, this.#bulk, this.#farCalls]) {
       if (!queue.isEmpty) this.#drop(queue.lane, "disconnected", queue.clear());
     }

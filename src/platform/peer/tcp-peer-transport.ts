@@ -69,6 +69,7 @@ export class TcpPeerTransport implements PeerTransport {
   #handler: Handler | undefined;
   #receiveGuest: Parameters<PeerTransport["onMeeting"]>[0] = () => "welcome";
   #hearReception: ((by: NodeId, reception: Reception) => void) | undefined;
+  #lossListener: ((peer: NodeId) => void) | undefined;
   #closed = false;
   #leaseMs = 0;
 
@@ -85,6 +86,17 @@ export class TcpPeerTransport implements PeerTransport {
 
   onMessage(handler: Handler): void {
     this.#handler = handler;
+  }
+
+  onLoss(listener: (peer: NodeId) => void): void {
+    this.#lossListener = listener;
+  }
+
+  /** Deferred, because the node itself may be ending the connection in the middle of a turn. */
+  #reportLoss(peer: NodeId): void {
+    process.nextTick(() => {
+      if (!this.#closed) this.#lossListener?.(peer);
+    });
   }
 
   onMeeting(receive: (guest: Guest, others: readonly Guest[]) => Reception): void {
@@ -184,6 +196,7 @@ export class TcpPeerTransport implements PeerTransport {
         });
       },
       queueBytesMax,
+      onLoss: () => this.#reportLoss(peer),
       leaseMs: () => this.#leaseMs,
       isHeard: () => this.#heardOn(peer).length > 0,
       onReception: (reception) => this.#hearReception?.(peer, reception),
@@ -205,6 +218,8 @@ export class TcpPeerTransport implements PeerTransport {
     ended: (connection, ending) => {
       this.#connections.delete(connection);
       this.#links.get(connection.guest.node)?.ended(connection, ending);
+      const isDrained = connection.isRetiring && ending.code === status.OK;
+      if (!isDrained) this.#reportLoss(connection.guest.node);
     },
   };
 
@@ -305,6 +320,7 @@ export class TcpPeerTransport implements PeerTransport {
         from,
         reason: String(error),
       });
+      this.#reportLoss(from);
       return [];
     }
   }

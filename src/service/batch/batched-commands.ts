@@ -1,6 +1,6 @@
 // Makes the first attempt of a single-key Redis command on its primary's fast path. Commands for
 // another node share one call per event loop iteration (PROTOCOL §16). The caller repeats a command
-// that is declined or gets no response as an atomic operation (step).
+// that is declined or lost as an atomic operation (step).
 //
 // Invariant: a forwarded write has an identity, and its record stores the reply. If the outcome of
 // the attempt is unknown, the step has the same identity, so the write takes effect once.
@@ -9,13 +9,14 @@
 import type { Writer } from "../../base/binary.js";
 import { after, type Instant } from "../../base/time.js";
 import { lapsed } from "../../driver/shard/refusals.js";
-import type { CacheError } from "../../model/cache-error.js";
+import { CacheError } from "../../model/cache-error.js";
 import type { DataRequest, RequestIdentity } from "../../model/data-request.js";
 import { IdentitySource } from "../../model/identity-source.js";
 import { clientId, type NodeId, type Sequence, type Slot } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { Shard, ShardMap } from "../../model/shard-map.js";
 import type { DataNode } from "../data-node.js";
+import { resendTimer } from "../resends.js";
 import {
   addCommand,
   beginFrame,
@@ -28,7 +29,6 @@ import type { BatchedCommand, CommandRunner } from "./command-runner.js";
 
 const batchedCommandsSince = 4;
 const frameBytes = 128 * 1024;
-const forwardMs = 1000;
 
 /** A command that was started. Exactly one of its methods is called, perhaps at once. */
 export type Attempt = BatchedCommand & {
@@ -141,19 +141,34 @@ export class BatchedCommands {
     const { calls, metrics } = this.#node;
     const { to, begun, writer, sent } = frame;
     const payload = writer.finishPooled();
-    const deadline = after(begun, forwardMs);
+    const deadline = after(begun, limits.defaultDeadlineMs);
     this.#awaited.add(frame);
     metrics.count("holdfast_forwards_total", sent.length);
+    const timer = resendTimer(this.#node, deadline);
+    const onResend = (): void => this.#end(frame, [], true);
     calls.call(
-      { to, method: "data-commands", payload, deadline, decode: decodeAnswers },
+      { to, method: "data-commands", payload, deadline, decode: decodeAnswers, onResend, ...timer },
       (outcome) => {
-        this.#end(
-          frame,
-          outcome.kind === "answered" ? outcome.answer : [],
-          outcome.kind !== "unsent",
-        );
+        if (outcome.kind === "answered") this.#end(frame, outcome.answer, true);
+        else if (outcome.kind === "unsent") this.#end(frame, [], false);
+        else this.#timeOut(frame);
       },
     );
+  }
+
+  #timeOut(frame: Frame): void {
+    if (!this.#awaited.delete(frame)) return;
+    this.#inFlight -= frame.sent.length;
+    const ms = this.#node.clock.now() - frame.begun;
+    const text = `the primary on ${frame.to} did not respond in time`;
+    const unanswered = new CacheError("NO_PRIMARY", text);
+    const unknown = new CacheError("INDETERMINATE", `${text}; the write may have taken effect`);
+    for (const { attempt, requestSeq } of frame.sent.splice(0)) {
+      this.#identities.conclude(requestSeq);
+      const error = attempt.isRead ? unanswered : unknown;
+      this.#runner.batch.meter(frame.namespace, attempt.kind, ms, error.code);
+      attempt.failed(error);
+    }
   }
 
   /** After a failover, commands need not wait for the former primary. */
@@ -187,5 +202,7 @@ export class BatchedCommands {
         attempt.answered(answer.reply, answer.sequence, shard, frame.map);
       }
     }
+    // The Set's discarded tables still reference the frame, and would keep its commands alive.
+    frame.sent.length = 0;
   }
 }

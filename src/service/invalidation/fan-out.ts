@@ -15,6 +15,7 @@ import {
   word,
 } from "../../base/shape.js";
 import { after, earlier, type Instant } from "../../base/time.js";
+import type { CallOutcome } from "../../driver/peer-calls.js";
 import type { Executed } from "../../driver/shard/shard-call.js";
 import { type InvalidateShardRequest, slotRange } from "../../model/data-request.js";
 import type { Epoch, NodeId } from "../../model/ids.js";
@@ -23,6 +24,7 @@ import type { DataNode } from "../data-node.js";
 import { DirectCall } from "../direct-call.js";
 import { type ForwardAnswer, forwardAnswer, forwardAnswerShape } from "../forward.js";
 import type { ExecuteOptions } from "../request-context.js";
+import { hasFailed, resendTimer } from "../resends.js";
 import type { ReachObserver } from "./reach.js";
 
 /** One shard's part, with the epoch in the sender's map. */
@@ -35,7 +37,7 @@ type Observer = Pick<ReachObserver, "concernsOthers" | "isDelivered">;
 
 const anyEpoch = 0 as Epoch;
 
-/** Milliseconds after which the shards of a silent node are tried one by one. */
+/** Milliseconds that a node has for its parts. Those that it fails are tried one by one. */
 const answerMs = 1000;
 /** The share of the asker's time that the node may use: a stuck shard must not hide others. */
 const servedShare = 0.9;
@@ -145,10 +147,21 @@ export class FanOut {
 
   #ask(to: NodeId, parts: readonly Part[], deadline: Instant, heard: Heard): void {
     const { clock, calls, state } = this.#node;
-    const until = earlier(deadline, after(clock.now(), answerMs));
+    const serveBy = earlier(deadline, after(clock.now(), answerMs));
     const payload = invalidateQuestion.encode(parts);
     const { method, decode } = state.clusterVersion < deliverySince ? earlierFormat : currentFormat;
-    calls.call({ to, method, payload, deadline: until, decode }, (outcome) => {
+    const map = this.#node.map();
+    const timer = resendTimer(this.#node, deadline);
+    const isOverdue = (now: Instant): boolean =>
+      timer.isOverdue?.(now) === true ||
+      parts.some(({ request }) => {
+        const shard = map.shards[map.slotTable[request.slots.lo] ?? -1];
+        return shard !== undefined && hasFailed(this.#node, shard);
+      });
+    let isConcluded = false;
+    const conclude = (outcome: CallOutcome<readonly PartResult[]>): void => {
+      if (isConcluded) return;
+      isConcluded = true;
       const results = outcome.kind === "answered" ? outcome.answer : [];
       parts.forEach(({ request }, at) => {
         const { answer, isDelivered = false } = results[at] ?? {};
@@ -160,7 +173,9 @@ export class FanOut {
           this.#cache.execute(request, options, (executed) => heard(request, executed, false));
         }
       });
-    });
+    };
+    const onResend = (): void => conclude({ kind: "timed-out" });
+    calls.call({ to, method, payload, deadline, decode, serveBy, isOverdue, onResend }, conclude);
   }
 
   #serve(

@@ -1,0 +1,37 @@
+// Notifies callers of answers that this node could not deliver (PROTOCOL §C1). A notice names the
+// last call concerned, and queues behind the answers that were not lost, so those arrive first.
+
+import type { NodeId } from "../model/ids.js";
+
+/** The cluster version from which all nodes send these notices. */
+export const lossNoticesSince = 5;
+
+export class LossNotices {
+  readonly #send: (to: NodeId, lastCall: number) => boolean;
+  /** The id of each peer's latest call. */
+  readonly #received = new Map<NodeId, number>();
+  /** At most one for each peer. */
+  readonly #unsent = new Map<NodeId, number>();
+
+  /** @param send returns whether the transport has accepted the notice */
+  constructor(send: (to: NodeId, lastCall: number) => boolean) {
+    this.#send = send;
+  }
+
+  callReceived(from: NodeId, id: number): void {
+    this.#received.set(from, id);
+  }
+
+  /** Answers may have been lost: to this call, or by default to any that has arrived so far. */
+  add(peer: NodeId, id?: number): void {
+    const lastCall = id === undefined || this.#unsent.has(peer) ? this.#received.get(peer) : id;
+    if (lastCall !== undefined) this.#unsent.set(peer, lastCall);
+  }
+
+  /** A notice that is lost later counts as another loss, so none needs an acknowledgement. */
+  flush(): void {
+    for (const [peer, lastCall] of this.#unsent) {
+      if (this.#send(peer, lastCall)) this.#unsent.delete(peer);
+    }
+  }
+}

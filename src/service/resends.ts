@@ -1,0 +1,74 @@
+// When a forwarded request is sent again, and what becomes of the replies to its earlier attempts
+// (PROTOCOL §C1).
+//
+// Invariant: a slow reply is no reason to resend, and a reply that cannot be replayed reaches its
+// client if it arrives by the deadline.
+
+import { after, type Duration, earlier, type Instant } from "../base/time.js";
+import { lossNoticesSince } from "../driver/loss-notices.js";
+import type { Question } from "../driver/peer-calls.js";
+import type { Executed, Respond } from "../driver/shard/shard-call.js";
+import { replyLostText } from "../model/long-steps/signals.js";
+import type { Shard } from "../model/shard-map.js";
+import type { DataNode } from "./data-node.js";
+
+/** Older peers drop replies silently, so a call to them is repeated after this time. */
+const olderPeerMs: Duration = 1000;
+
+export type ResendTimer = Pick<Question<unknown>, "isOverdue"> & { readonly serveBy: Instant };
+
+/** @param waitMs how long the peer has a good reason not to respond */
+export function resendTimer(node: DataNode, deadline: Instant, waitMs: Duration = 0): ResendTimer {
+  // ⚑ slow-reply-is-awaited
+  if (node.state.clusterVersion >= lossNoticesSince) return { serveBy: deadline };
+  const serveBy = earlier(deadline, after(node.clock.now(), olderPeerMs + waitMs));
+  return { serveBy, isOverdue: (now) => now >= serveBy };
+}
+
+/** Whether a shard's primary was replaced or is partitioned. After a handover it still responds. */
+export function hasFailed(node: DataNode, { id, epoch, primary }: Shard): boolean {
+  const shard = node.map().shards[id];
+  if (primary === undefined || node.isCutOffFrom(primary.node)) return true;
+  if (shard === undefined) return false;
+  return shard.primary === undefined || (shard.epoch !== epoch && shard.takeover === "fenced");
+}
+
+/**
+ * The attempts of a write that had no reply when it was resent. Their replies do not complete the
+ * request, since the resent write could then take effect after the client's next one. They only
+ * replace a reply that the primary cannot replay.
+ */
+export class EarlierAttempts {
+  /** Those that are neither answered nor lost. */
+  readonly #open = new Set<object>();
+  /** The last epoch in which the write may have run. A failover can undo an earlier run. */
+  #epoch = 0;
+  #reply: Executed | undefined;
+  #onChange: (() => void) | undefined;
+
+  /** @param attempt identifies a call whose reply may still arrive */
+  add(epoch: number, attempt?: object): void {
+    if (epoch > this.#epoch) {
+      this.#epoch = epoch;
+      this.#reply = undefined;
+      this.#open.clear();
+    }
+    if (attempt !== undefined) this.#open.add(attempt);
+  }
+
+  /** @param reply undefined = the call has timed out, or is probably lost */
+  end(epoch: number, attempt: object, reply?: Executed): void {
+    this.#open.delete(attempt);
+    // ⚑ late-reply-is-used
+    if (reply?.ok === true && epoch === this.#epoch) this.#reply = reply;
+    this.#onChange?.();
+  }
+
+  /** Responds with the last attempt's result, or with the reply that it could not replay. */
+  respond(executed: Executed, respond: Respond): void {
+    this.#onChange = undefined;
+    if (executed.ok || executed.error.message !== replyLostText) respond(executed);
+    else if (this.#reply !== undefined || this.#open.size === 0) respond(this.#reply ?? executed);
+    else this.#onChange = () => this.respond(executed, respond);
+  }
+}
