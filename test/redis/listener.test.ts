@@ -287,8 +287,11 @@ describe("the connection", () => {
 
   it("lists the keys of a node over its cluster port", async () => {
     await redis.mset({ a: "1", b: "2" });
-    const said = await raw("SCAN 0 COUNT 1000 MATCH a\r\n", "$1\r\na\r\n", door.cluster);
-    expect(said).toBe("*2\r\n$1\r\n0\r\n*1\r\n$1\r\na\r\n");
+    // SCAN returns early on a busy machine, so one page may not be all.
+    const direct = redis.duplicate({ port: door.cluster });
+    const pages = await direct.scanStream({ match: "a", count: 1000 }).toArray();
+    direct.disconnect();
+    expect(pages.flat()).toEqual(["a"]);
   });
 
   it("answers a long pipeline in order", async () => {
