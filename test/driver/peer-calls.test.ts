@@ -1,4 +1,5 @@
 // Calls between peers: one answer each, none for another process's question, an end in any case.
+import { execFileSync } from "node:child_process";
 import { expect, it } from "vitest";
 import { DecodeError } from "../../src/base/binary.js";
 import { fromUtf8, utf8 } from "../../src/base/bytes.js";
@@ -8,6 +9,7 @@ import { spokenVersions } from "../../src/model/cluster-version.js";
 import { type NodeId, nodeId } from "../../src/model/ids.js";
 import { limits } from "../../src/model/limits.js";
 import type { PeerMessage } from "../../src/ports/peer-transport.js";
+import { home } from "../house/scratch.js";
 
 type Sent = { readonly to: NodeId; readonly message: PeerMessage };
 
@@ -172,4 +174,10 @@ it("reports a large call whose parts cannot be sent", () => {
   const asker = processOf(idOf("a"), false);
   asker.ask("x".repeat(limits.messageBytesMax));
   expect(asker.resent).toHaveLength(1);
+});
+
+it("promotes at most 400 bytes per finished call, also after a cold burst", () => {
+  const args = ["--import", "tsx", "test/driver/promoted-bytes.ts"];
+  const printed = execFileSync(process.execPath, args, { cwd: home, encoding: "utf8" });
+  expect(Number.parseInt(printed, 10)).toBeLessThanOrEqual(400);
 });
