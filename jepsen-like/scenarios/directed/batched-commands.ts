@@ -9,6 +9,7 @@ import type { Directed } from "./directed.js";
 import { call, castOf, settle } from "./parts.js";
 import type { Stage } from "./stage.js";
 import { pairIn, step } from "./steps.js";
+import type { Rule } from "./wire.js";
 
 /** Batches decline writes that must wait for replicas. */
 const namespace = "loose";
@@ -22,7 +23,12 @@ function run(stage: Stage, node: SimNode, command: string, identity?: RequestIde
 }
 
 /** Forwards a write that gets no response, and returns the identity for its retry. */
-function forwardInVain(stage: Stage, node: SimNode, command: string): RequestIdentity | undefined {
+function forwardInVain(
+  stage: Stage,
+  node: SimNode,
+  command: string,
+  held?: Rule,
+): RequestIdentity | undefined {
   const { process, services } = stage.running(node);
   const words = command.split(" ").map((word) => utf8(word));
   const outcomes: (RequestIdentity | undefined)[] = [];
@@ -38,6 +44,11 @@ function forwardInVain(stage: Stage, node: SimNode, command: string): RequestIde
   process.run("client", () => {
     stage.assume(services.batched.start(attempt, true), `${command} is forwarded`);
   });
+  if (held !== undefined) {
+    // Its connection breaks, but the call is still in the primary's socket buffer.
+    stage.until("the call", () => held.held.length > 0);
+    for (const sent of held.held) stage.cluster.network.discard(sent);
+  }
   stage.until(`the end of ${command}`, () => outcomes.length > 0);
   return outcomes[0];
 }
@@ -75,7 +86,7 @@ const late: Directed = {
     run(stage, primary, `SET ${key} 1`);
     const held = stage.hold({ from: proxy, to: primary, kind: "call" });
     const command = `PEXPIRE ${key} 90000`;
-    run(stage, primary, command, forwardInVain(stage, proxy, command));
+    run(stage, primary, command, forwardInVain(stage, proxy, command, held));
     run(stage, primary, `PERSIST ${key}`);
     held.release();
     stage.runFor(200);

@@ -241,14 +241,18 @@ const forwardUnanswered: Directed = {
   name: "service-forward-unanswered",
   rule: "§5 a forward that was not answered may have taken effect",
   script(stage) {
+    // A handover to balance the primaries would end the wait before its deadline.
+    stage.runFor(15_000);
     const { shard, primary, leader } = castOf(stage);
-    const key = stage.keyIn(shard, "bare");
-    const answers = stage.drop({ from: primary, to: leader, kind: "answer" });
-    const answer = call(stage, leader, setRequest(key, "x"));
-    answers.discard();
-    const value = valueAt(stage, primary, key);
-    const isWrong = value === "x" && isRefused(answer);
-    stage.demand(!isWrong, "I16", `a set that took effect was told ${answerText(answer)}`);
+    for (const action of ["hold", "drop"] as const) {
+      const key = stage.keyIn(shard, `bare-${action}`);
+      const answers = stage[action]({ from: primary, to: leader, kind: "answer" });
+      const answer = call(stage, leader, setRequest(key, "x"));
+      answers.discard();
+      const value = valueAt(stage, primary, key);
+      const isWrong = value === "x" && isRefused(answer);
+      stage.demand(!isWrong, "I16", `a set that took effect was told ${answerText(answer)}`);
+    }
   },
 };
 

@@ -302,7 +302,7 @@ export class SimNetwork {
     this.#transmit(source, { link: this.#link(from, to), lane, message, target });
   }
 
-  /** An intercepted message will never be delivered. */
+  /** Reports an intercepted message to its sender as lost. */
   discard({ from, to, message }: Sent): void {
     if (!isCall(message)) return;
     for (const source of this.#processesOf(from)) this.#reportLoss(source, to, resetMs);
