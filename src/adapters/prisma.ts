@@ -114,11 +114,10 @@ function wrap(executor: Executor): void {
   const execute = executor._executeRequest;
   executor._executeRequest = function (request) {
     const run = () => execute.call(this, request);
-    const computedOf: ComputedFields = (model) => this._extensions?.getAllComputedFields?.(model);
     const mark = request[cachedBy];
     if (mark === undefined) return run();
     mark.hasArrived = true;
-    return mark.client.run(request, computedOf, run);
+    return mark.client.run(request, this, run);
   };
 }
 
@@ -150,6 +149,8 @@ class CachedClient {
   readonly #cache: QueryCache;
   readonly #transactions: PrismaTransactions;
   readonly #decimals = new Decimals();
+  /** By the extensions of a derived client, a hash of the columns that they add to results. */
+  readonly #needs = new WeakMap<object, string>();
 
   constructor(cache: CacheSource, client: Client, options: QueryCacheOptions) {
     const { _runtimeDataModel: models, _engineConfig: engine, _originalClient: executor } = client;
@@ -176,9 +177,11 @@ class CachedClient {
     this.#cache.warn(reason);
   }
 
-  run(request: Request, computedOf: ComputedFields, run: () => Promise<unknown>): Promise<unknown> {
+  run(request: Request, executor: Executor, run: () => Promise<unknown>): Promise<unknown> {
     const { model, action, dataPath } = request;
     if (model === undefined) return this.#raw(request, run);
+    const extensions = executor._extensions ?? {};
+    const computedOf: ComputedFields = (name) => extensions.getAllComputedFields?.(name);
     const args = this.#tables.withNeeds(model, request.args, computedOf);
     const tables = this.#tables.of(model, action, args);
     if (!isRead(action)) {
@@ -186,7 +189,9 @@ class CachedClient {
       return this.#write(request, [{ tables: names, calls: [] }], run);
     }
     if (request.transaction !== undefined) return run();
-    const parts = [model, action, args, dataPath, this.#client._globalOmit];
+    const needs = this.#needs.get(extensions) ?? hashOf(this.#tables.needsOf(computedOf));
+    this.#needs.set(extensions, needs);
+    const parts = [model, action, args, dataPath, this.#client._globalOmit, needs];
     const name = `${model}.${action}(${inShort(request.args)})`;
     const statement = `${model}.${action}(${shapeOf(request.args ?? {})})`;
     const bypass = this.#tables.unknownIn(model, args);

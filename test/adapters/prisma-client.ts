@@ -40,7 +40,11 @@ const config: GetPrismaClientConfig = {
 };
 const Client = getPrismaClient(config) as unknown as new (options: object) => TestPrisma;
 
-export function newPrisma(connectionString: string, schemaName?: string): TestPrisma {
+export function newPrisma(
+  connectionString: string,
+  schemaName?: string,
+  more: object = {},
+): TestPrisma {
   const options = schemaName === undefined ? {} : { schema: schemaName };
-  return new Client({ adapter: new PrismaPg({ connectionString, max: 4 }, options) });
+  return new Client({ adapter: new PrismaPg({ connectionString, max: 4 }, options), ...more });
 }

@@ -1,5 +1,5 @@
 // Cached queries of Prisma: the same results as from the database, and never older ones.
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { cached, holdfastCache } from "../../src/adapters/prisma.js";
 import { eventually } from "../eventually.js";
 import { noPostgres, postgresPrograms } from "../origin/own-postgres.js";
@@ -63,6 +63,30 @@ describe.skipIf(isMissing)("cached queries of Prisma", () => {
     expect(await one(prisma)).toMatchObject({ title: "inside" });
     await prisma.$transaction([update(prisma, "together"), one(prisma)]);
     expect(await one(prisma)).toMatchObject({ title: "together" });
+  });
+
+  it.each(["globally", "per query"])("hides a column that is omitted %s", async (how) => {
+    const omit = { email: true };
+    const [global, own] = how === "globally" ? [{ omit: { user: omit } }, {}] : [{}, { omit }];
+    const plain = newPrisma(scene.postgres.url, undefined, global);
+    onTestFinished(() => plain.$disconnect());
+    const base = plain.$extends(holdfastCache(scene.cache, scene.options));
+    const compute = ({ email }: { email: string }) => email.toUpperCase();
+    const computed = { result: { user: { loud: { needs: { email: true }, compute } } } };
+    const reads = [
+      (from: TestPrisma) => from.user["findMany"]?.({ orderBy, ...own }),
+      (from: TestPrisma) => from.post["findMany"]?.({ orderBy, include: { author: own } }),
+    ];
+    const textOf = (rows: unknown) => JSON.stringify(rows, ["id", "author", "email", "loud"]);
+    for (const [at, read] of reads.entries()) {
+      // Each of the clients is the first to load one of the results.
+      for (const extension of at === 0 ? [computed, {}] : [{}, computed]) {
+        await scene.sameFromCache(
+          async () => textOf(await read(base.$extends(extension))),
+          async () => textOf(await read(plain.$extends(extension))),
+        );
+      }
+    }
   });
 
   it("keeps schemas apart, whose clients differ in nothing else", async () => {

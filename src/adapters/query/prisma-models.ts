@@ -91,6 +91,13 @@ export class PrismaTables {
     return uses;
   }
 
+  /** The needs of all computed fields. Prisma fetches them even if they are omitted. */
+  needsOf(computedOf: ComputedFields): readonly unknown[] {
+    return Object.keys(this.#models).flatMap((model) =>
+      Object.entries(computedOf(model) ?? {}).map(([name, { needs }]) => [model, name, needs]),
+    );
+  }
+
   /** The arguments as the database gets them: a selected computed field stands for its needs. */
   withNeeds(model: string, args: unknown, computedOf: ComputedFields): unknown {
     if (!isPlain(args)) return args;
