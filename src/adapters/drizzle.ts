@@ -27,7 +27,7 @@ type Database = {
 };
 
 /**
- * Creates Drizzle's `cache` option, which must be passed to `drizzle` before the next `await`.
+ * Creates Drizzle's `cache` option: `drizzle(pool, { cache: holdfastCache(cache) })`.
  * @deprecated Use `holdfastCache(cache, drizzle(pool))`. Drizzle 1.0 has no such option.
  */
 export function holdfastCache(cache: CacheSource, options?: QueryCacheOptions): DrizzleOption;

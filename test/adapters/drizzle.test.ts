@@ -1,4 +1,5 @@
 // Cached queries of Drizzle: the same results as from the database, and never older ones.
+
 import { and, eq, exists, sql } from "drizzle-orm";
 import { drizzle } from "drizzle-orm/node-postgres";
 import pg from "pg";
@@ -16,6 +17,7 @@ import {
   drizzleTables as setup,
   users,
 } from "./drizzle-queries.js";
+import { neonOn } from "./neon-client.js";
 import { QueryScene } from "./query-scene.js";
 
 const isMissing = postgresPrograms() === undefined;
@@ -79,6 +81,27 @@ describe.skipIf(isMissing)("cached queries of Drizzle", () => {
       expect(await own(db)).toEqual([{ content: "turn 19" }]);
     });
     expect(await own(db)).toEqual([{ content: "inside" }]);
+  });
+
+  it.each([
+    [
+      "an option that was created before an await",
+      async () => {
+        const cache = holdfastCache(scene.cache, scene.options);
+        await pool.query("SELECT 1");
+        return drizzle(pool, { cache });
+      },
+    ],
+    ["Neon over HTTP", async () => holdfastCache(scene.cache, neonOn(pool), scene.options)],
+  ])("caches and invalidates with %s", async (content, open) => {
+    const other = await open();
+    const read = async () =>
+      await other.select({ content: posts.content }).from(posts).where(eq(posts.id, 2));
+    await read();
+    expect(await scene.outcomes(read)).toEqual(["hit"]);
+    const write = other.update(posts).set({ content }).where(eq(posts.id, 2));
+    await ("batch" in other ? other.batch([write]) : write);
+    expect(await read()).toEqual([{ content }]);
   });
 
   it("says why it does not cache", async () => {

@@ -58,11 +58,11 @@ it.each([
   expect([record.hitsRarely(0), record.hitsRarely(80_000)]).toEqual([given.isBypassed, false]);
 });
 
-it("removes the setter of an unused Drizzle option, and warns", async () => {
+it("removes the setter of an option that Drizzle 1.0 ignores, and warns", () => {
   const warn = vi.spyOn(process, "emitWarning").mockReturnValue();
   onTestFinished(() => warn.mockRestore());
   holdfastCache(() => Promise.reject(new Error("unused")));
-  await Promise.resolve();
+  Object.assign({ session: { arrays: () => [] } }, { $client: {} });
   expect("$client" in {}).toBe(false);
   expect(warn).toHaveBeenCalledWith(expect.stringContaining("Drizzle 1.0"), "HoldfastWarning");
 });

@@ -2,8 +2,8 @@
 // the session changes, and limits how often the database is asked for a new analysis.
 
 import type { QueryBoard } from "../../sdk/query-board.js";
-import type { Ask, SessionFacts } from "./database-session.js";
-import { type Analysis, analyze, type InTransaction } from "./statement-analysis.js";
+import type { Ask, Batch, SessionFacts } from "./database-session.js";
+import { type Analysis, analyze } from "./statement-analysis.js";
 import { TextMap } from "./text-map.js";
 
 type Entry = {
@@ -20,14 +20,14 @@ const retryMs = 5000;
 
 export class AnalysisCache {
   readonly #ask: Ask;
-  readonly #inTransaction: InTransaction;
+  readonly #batch: Batch;
   readonly #entries = new TextMap<Entry>(() => ({}));
   #tokens = burst;
   #refilledAt = 0;
 
-  constructor(ask: Ask, inTransaction: InTransaction) {
+  constructor(ask: Ask, batch: Batch) {
     this.#ask = ask;
-    this.#inTransaction = inTransaction;
+    this.#batch = batch;
   }
 
   /** The analysis, or why there is none. A promise only if the database has to be asked. */
@@ -58,7 +58,7 @@ export class AnalysisCache {
   async #analyze(sql: string, board: QueryBoard): Promise<Analysis | string> {
     try {
       if (await this.#isTransactionOpen()) return "a connection of the pool is in a transaction";
-      return await this.#inTransaction((ask) => analyze(sql, board, ask));
+      return await analyze(sql, board, { ask: this.#ask, batch: this.#batch });
     } catch (error) {
       // Drizzle wraps the driver's error in one that quotes the whole query.
       return `its analysis failed: ${(error as Error).cause ?? error}`;

@@ -4,11 +4,19 @@
 import { databaseIdQuery } from "../../sdk/query-board.js";
 import { codeChangesSettings, setCommand } from "./sql-words.js";
 
+export type Rows = readonly Readonly<Record<string, unknown>>[];
+export type Statement = readonly [sql: string, values?: readonly string[]];
+
 /** Runs SQL on a connection of the application. */
-export type Ask = (
-  sql: string,
-  values?: readonly string[],
-) => Promise<readonly Readonly<Record<string, unknown>>[]>;
+export type Ask = (...statement: Statement) => Promise<Rows>;
+/** Runs statements in one transaction. Drivers over HTTP need all of them in advance. */
+export type Batch = (statements: readonly Statement[]) => Promise<readonly Rows[]>;
+
+export async function askEach(ask: Ask, statements: readonly Statement[]): Promise<Rows[]> {
+  const results: Rows[] = [];
+  for (const statement of statements) results.push(await ask(...statement));
+  return results;
+}
 
 export type SessionFacts = {
   /** The database id, as workers compute it. */

@@ -1,7 +1,7 @@
 // The object passed as Drizzle's `cache` option, a deprecated call form. Drizzle never gives it the
 // database object, but every driver finishes with `db.$client = client`, which a setter intercepts.
 // An application may load several copies of Drizzle, so the setter has to be on Object.prototype.
-// It is removed at that assignment, or else in the next microtask.
+// It is not enumerable, and is removed once every option has been used.
 
 /** The argument of `db.$cache.invalidate`. */
 export type Invalidation = {
@@ -22,12 +22,17 @@ type Wrap = (db: object) => DrizzleOption["onMutate"];
 type Holder = { cache?: object | undefined; readonly options?: { cache?: object | undefined } };
 
 const unusedOption =
-  "Drizzle's cache option has no effect in Drizzle 1.0, or if it is passed after an await; " +
-  "use holdfastCache(cache, drizzle(pool))";
+  "Drizzle's cache option has no effect in Drizzle 1.0; use holdfastCache(cache, drizzle(pool))";
 
 const wraps = new WeakMap<object, (db: object) => void>();
 /** Options that no database object has taken yet. */
-let waiting = 0;
+const waiting = new Set<object>();
+
+function stopWaiting(option: object): void {
+  if (waiting.delete(option) && waiting.size === 0) {
+    Reflect.deleteProperty(Object.prototype, "$client");
+  }
+}
 
 const listening: PropertyDescriptor = {
   configurable: true,
@@ -36,6 +41,11 @@ const listening: PropertyDescriptor = {
     Object.defineProperty(this, "$client", usual);
     const { session } = this;
     const wrap = session?.cache && wraps.get(session.cache);
+    // Only the sessions of Drizzle 1.0 have this method.
+    if (!wrap && waiting.size > 0 && "arrays" in Object(session)) {
+      process.emitWarning(unusedOption, "HoldfastWarning");
+      for (const option of waiting) stopWaiting(option);
+    }
     if (session === undefined || !wrap) return;
     // Neither the session nor its transactions are to call the option.
     session.cache = undefined;
@@ -48,25 +58,16 @@ const listening: PropertyDescriptor = {
 
 export function drizzleOption(wrap: Wrap): DrizzleOption {
   let invalidate: DrizzleOption["onMutate"] | undefined;
-  let isWaiting = true;
-  const stopWaiting = (): void => {
-    if (isWaiting && --waiting === 0) Reflect.deleteProperty(Object.prototype, "$client");
-    isWaiting = false;
-  };
   const option: DrizzleOption = {
     strategy: () => "explicit",
     get: async () => undefined,
     put: async () => undefined,
     onMutate: async (targets) => invalidate?.(targets),
   };
-  waiting++;
+  waiting.add(option);
   Reflect.defineProperty(Object.prototype, "$client", listening);
-  queueMicrotask(() => {
-    if (isWaiting) process.emitWarning(unusedOption, "HoldfastWarning");
-    stopWaiting();
-  });
   wraps.set(option, (db) => {
-    stopWaiting();
+    stopWaiting(option);
     invalidate = wrap(db);
   });
   return option;

@@ -2,8 +2,9 @@
 // SQL and before it maps their rows.
 
 import type { CacheSource } from "../item-source.js";
-import type { Ask } from "./database-session.js";
+import { type Ask, askEach, type Rows, type Statement } from "./database-session.js";
 import type { Invalidation } from "./drizzle-option.js";
+import { type NeonClient, neonBatch } from "./neon-batch.js";
 import { QueryCache, withOptions, writesOf } from "./query-cache.js";
 import type { QueryCacheOptions, TableUse, Write } from "./query-types.js";
 import { classify } from "./sql-words.js";
@@ -22,9 +23,13 @@ type Prepared = {
 type Work = (tx: Transaction) => Promise<unknown>;
 type Transact = (work: Work, ...more: unknown[]) => Promise<unknown>;
 type Transaction = { readonly session: Session; transaction: Transact };
+type Batched = { _prepare(): { getQuery(): Text } };
 export type Session = {
   prepareQuery(query: Text, ...more: unknown[]): Prepared;
   transaction: Transact;
+  readonly client?: unknown;
+  /** Only Neon over HTTP, which has no other transactions. */
+  batch?(queries: readonly Batched[]): Promise<unknown>;
 };
 /** What `$withCache` was called with. */
 type OwnConfig = {
@@ -36,6 +41,8 @@ type OwnConfig = {
 export class CachedSession {
   readonly #cache: QueryCache;
   readonly #session: Session;
+  readonly #transact: Transact;
+  readonly #neon: NeonClient | undefined;
   /** Why no query of this session is cached. */
   #pinned: string | undefined;
 
@@ -43,17 +50,26 @@ export class CachedSession {
     const prepare = session.prepareQuery.bind(session);
     const transact = session.transaction.bind(session);
     this.#session = session;
+    this.#transact = transact;
+    this.#neon = session.batch && (session.client as NeonClient);
     this.#cache = new QueryCache(cache, options, {
       // Drivers return different objects for the same query.
       kind: `drizzle ${Reflect.get(session.constructor, Symbol.for("drizzle:entityKind"))}`,
       ask: askOn(session),
-      inTransaction: (work) => transact((tx) => work(this.#askIn(tx))) as ReturnType<typeof work>,
+      batch: (statements) => this.#batch(statements),
     });
     session.prepareQuery = (query, ...more) =>
       this.#intercept(prepare(query, ...more), query, more);
     session.transaction = (work, ...more) => {
       const writes: Write[] = [];
       return this.#cache.write(writes, () => transact(this.#watched(work, writes), ...more));
+    };
+    const batch = session.batch?.bind(session);
+    if (batch === undefined) return;
+    session.batch = async (queries) => {
+      const texts = queries.map((query) => query._prepare().getQuery().sql);
+      for (const text of texts) this.#cache.notice(text, true);
+      return this.#cache.write(texts.flatMap(writesOf), () => batch(queries));
     };
   }
 
@@ -65,6 +81,11 @@ export class CachedSession {
 
   invalidate({ tables = [], tags = [] }: Invalidation): Promise<void> {
     return this.#cache.invalidate([tables].flat().map(tableOf), [tags].flat());
+  }
+
+  async #batch(statements: readonly Statement[]): Promise<Rows[]> {
+    if (this.#neon) return (await neonBatch(this.#neon, statements)).map(({ rows }) => rows);
+    return this.#transact((tx) => askEach(this.#askIn(tx), statements)) as Promise<Rows[]>;
   }
 
   #askIn({ session }: Transaction): Ask {

@@ -2,12 +2,11 @@
 // it needs one.
 
 import type { CacheSource } from "../item-source.js";
-import type { Ask } from "./database-session.js";
+import { type Ask, askEach, type Batch } from "./database-session.js";
 import { QueryCache, writesOf } from "./query-cache.js";
 import type { QueryCacheOptions, Write } from "./query-types.js";
 import type { ValueClass } from "./result-codec.js";
 import { beginsTransaction, classify, endsWithCommit } from "./sql-words.js";
-import type { InTransaction } from "./statement-analysis.js";
 
 /** The parts of Kysely's interfaces that matter here, as versions 0.27 to 0.29 have them. */
 type Compiled = {
@@ -78,16 +77,16 @@ export function kyselyCache(
       hasExample = true;
       return run(sql, values);
     });
-  const inTransaction: InTransaction = (work) =>
+  const batch: Batch = (statements) =>
     lend(async (connection) => {
       const run = askOn(connection);
       await run("BEGIN");
-      return work(run).finally(() => run("ROLLBACK"));
+      return askEach(run, statements).finally(() => run("ROLLBACK"));
     });
   return new QueryCache(cache, options, {
     kind: "kysely",
     ask,
-    inTransaction,
+    batch,
     classes: [intervals],
   });
 }

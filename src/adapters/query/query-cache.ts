@@ -8,7 +8,7 @@ import { pausedReason, type QueryBoard, readersKey } from "../../sdk/query-board
 import { type CacheSource, ItemSource } from "../item-source.js";
 import { AnalysisCache } from "./analysis-cache.js";
 import { isDatabaseAway } from "./database-errors.js";
-import { type Ask, DatabaseSession, type SessionFacts } from "./database-session.js";
+import { type Ask, type Batch, DatabaseSession, type SessionFacts } from "./database-session.js";
 import { hasUnconfirmedWrite, OwnWrites } from "./own-writes.js";
 import { allTagsOf, type Circumstances, type Plan, planOf } from "./query-plan.js";
 import type {
@@ -21,7 +21,7 @@ import type {
 } from "./query-types.js";
 import { ResultCodec, Unkeepable, type ValueClass } from "./result-codec.js";
 import { beginsTransaction, changesSettings, classify, endsWithCommit } from "./sql-words.js";
-import type { Analysis, InTransaction } from "./statement-analysis.js";
+import type { Analysis } from "./statement-analysis.js";
 import { type StatementRecord, statementRecords } from "./statement-stats.js";
 import type { TextMap } from "./text-map.js";
 import { queriesSource, WorkerStatus } from "./worker-status.js";
@@ -41,7 +41,7 @@ export type QueryCacheParts = {
   readonly kind: string;
   readonly ask: Ask;
   /** Without it, SQL is cached only if the application names its tables. */
-  readonly inTransaction?: InTransaction;
+  readonly batch?: Batch;
   readonly classes?: readonly ValueClass[];
 };
 
@@ -99,7 +99,7 @@ export class QueryCache {
     this.#worker = new WorkerStatus(cache);
     this.#session = new DatabaseSession(parts.ask);
     this.#codec = new ResultCodec(parts.classes ?? []);
-    this.#analyses = parts.inTransaction && new AnalysisCache(parts.ask, parts.inTransaction);
+    this.#analyses = parts.batch && new AnalysisCache(parts.ask, parts.batch);
     this.#records = statementRecords(cache);
     const invalidate = (tags: readonly string[]) => this.#invalidateTags(tags);
     this.#writes = new OwnWrites({ ask: parts.ask, worker: this.#worker, invalidate });

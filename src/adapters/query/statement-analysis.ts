@@ -3,7 +3,7 @@
 // conditions and function calls after views and policies have been expanded.
 
 import { type KeyKind, keyKindSql, type QueryBoard, tableName } from "../../sdk/query-board.js";
-import { type Ask, firstUserOid } from "./database-session.js";
+import { type Ask, type Batch, firstUserOid } from "./database-session.js";
 import {
   type Filters,
   nodesOf,
@@ -13,9 +13,6 @@ import {
 } from "./plan-filters.js";
 import type { TableUse } from "./query-types.js";
 import { callsIn, changingIn, isSafeCall, shiftParameters } from "./sql-words.js";
-
-/** Runs `work` in a transaction on one of the application's connections. */
-export type InTransaction = <Result>(work: (ask: Ask) => Promise<Result>) => Promise<Result>;
 
 type Scan = {
   readonly schema: string;
@@ -114,19 +111,19 @@ const knownNodes = new Set(
   Aggregate, WindowAgg, Unique, SetOp, Limit`.split(/,\s+/),
 );
 
-/**
- * @param ask runs SQL in a transaction that has done nothing else
- * @returns the analysis, or why there is none for now
- */
+/** Returns the analysis, or why there is none for now. */
 export async function analyze(
   sql: string,
   board: QueryBoard,
-  ask: Ask,
+  { ask, batch }: { readonly ask: Ask; readonly batch: Batch },
 ): Promise<Analysis | string> {
   const statement = shiftParameters(sql, parameterOffset);
-  await ask("SELECT set_config('holdfast.analysis', $1, true) IS NULL AS ignored", [statement]);
-  await ask(explainBlock);
-  const [row] = await ask("SELECT current_setting('holdfast.analysis') AS result");
+  const results = await batch([
+    ["SELECT set_config('holdfast.analysis', $1, true) IS NULL AS ignored", [statement]],
+    [explainBlock],
+    ["SELECT current_setting('holdfast.analysis') AS result"],
+  ]);
+  const row = results.at(-1)?.[0];
   const explanation = JSON.parse(`${row?.["result"]}`) as Explanation;
   if (explanation.error !== undefined) {
     return `PostgreSQL cannot plan it: ${shiftParameters(explanation.error, -parameterOffset)}`;
