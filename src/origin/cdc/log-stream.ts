@@ -13,6 +13,7 @@ import { lookAt } from "../catalogue.js";
 import { connectionTo, type Database, textSettings } from "../database.js";
 import type { OriginSettings } from "../origin-options.js";
 import { loadPg, loadReplication, type Replication } from "../packages.js";
+import { decodeExactly } from "./exact-text.js";
 import { FeedDriver } from "./feed-driver.js";
 import { leaveSlot } from "./left-slot.js";
 import { type LoggedTables, loggedTables, skipped, tellFeed } from "./log-messages.js";
@@ -166,6 +167,7 @@ class LogStream {
       }
     }
     const follower = new Follower({ protoVersion: 1, publicationNames: [settings.publication] });
+    decodeExactly(follower);
     const over = new AbortController();
     try {
       await new Promise<void>((resolve, reject) => {
