@@ -32,6 +32,21 @@ it("does not take the end of a block for a commit", () => {
   expect(texts.map(endsWithCommit)).toEqual([true, true, false, false]);
 });
 
+it.each([
+  ["SET statement_timeout = 5000", false],
+  [`set session "lock_timeout" to '1s'; RESET work_mem`, false],
+  ["SELECT set_config('application_name', $1, false)", false],
+  ["DO $$ BEGIN PERFORM set_config('jit', 'off', false); END $$", false],
+  ["SET statement_timeout = 0; SET ROLE app", true],
+  ["SET log_app.tenant = 1", true],
+  ["SET app.login_timeout = 1", true],
+  ["SELECT set_config('jit', 'off', false), set_config($1, $2, false)", true],
+  ["SELECT set_config('jit' || '.tenant', '1', false)", true],
+  ["RESET ALL", true],
+])("knows whether results may differ after: %s", (text, mayDiffer) => {
+  expect(classify(text).mayChangeSettings).toBe(mayDiffer);
+});
+
 it("truncates names as PostgreSQL does", () => {
   expect(["a", "é"].map((letter) => truncated(letter.repeat(70)).length)).toEqual([63, 31]);
 });

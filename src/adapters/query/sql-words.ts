@@ -205,7 +205,7 @@ export function mayWrite(text: string): boolean {
   // Rows that are locked stay what they are.
   const words = wordsOf(text).replace(/\bfor\s+(?:no\s+key\s+)?update\b/gi, "");
   if (!/^[\s(]*(?:select|with|values|table|show)\b/i.test(words)) {
-    return !/^\s*(?:begin|start|commit|end|rollback|savepoint|release|set)\b[^;]*;?\s*$/i.test(
+    return !/^\s*(?:begin|start|commit|end|rollback|savepoint|release|set|reset)\b[^;]*;?\s*$/i.test(
       words,
     );
   }
@@ -223,9 +223,30 @@ export function endsWithCommit(text: string): boolean {
   return commit.test(wordsOf(text).replace(/\bbegin\s+atomic\b.*\bend\b/is, ""));
 }
 
-/** Whether a statement leaves its connection with other settings than before. */
-export function changesSettings(text: string, isInTransaction: boolean): boolean {
-  if (!/set|discard|temp/i.test(text)) return false;
+/** Settings for limits, planning, durability and logging, which cannot change a query's rows. */
+const neutralSetting = String.raw`\w+_timeout \w*work_mem hash_mem_multiplier temp_buffers
+  temp_file_limit enable_\w+ \w+_cost \w+_collapse_limit effective_\w+ max_parallel_\w+ jit\w*
+  plan_cache_mode synchronous_commit application_name client_min_messages log_\w+ tcp_\w+`
+  .split(/\s+/)
+  .join("|");
+const neutralCommands = new RegExp(
+  String.raw`\b(?:re)?set\s+(?:session\s+)?("?)(?:${neutralSetting})\1` +
+    String.raw`(?=\s*(?:[=;]|$)|\s+to\b)`,
+  "gi",
+);
+const neutralCalls = new RegExp(
+  String.raw`\bset_config(?="?\s*\(\s*'(?:${neutralSetting})'(?:::text)?\s*,)`,
+  "gi",
+);
+
+function withoutNeutralSettings(text: string): string {
+  return text.replace(neutralCommands, "neutral").replace(neutralCalls, "neutral");
+}
+
+/** Whether a statement leaves its connection with settings that may change results. */
+export function changesSettings(statement: string, isInTransaction: boolean): boolean {
+  if (!/set|discard|temp/i.test(statement)) return false;
+  const text = withoutNeutralSettings(statement);
   const words = wordsOf(text);
   const isSet = /(?:^|;)\s*(?:set\s+(?!\s|local\b|transaction\b|constraints\b)|reset\b|discard\b)/i;
   if (isSet.test(words)) return true;
@@ -248,7 +269,9 @@ export const setCommand = [
 
 /** Whether the body of a function or DO block changes a setting beyond its transaction. */
 export function codeChangesSettings(code: string): boolean {
-  return new RegExp(setCommand, "i").test(code) || hasLastingSetConfig(code);
+  return (
+    new RegExp(setCommand, "i").test(code) || hasLastingSetConfig(withoutNeutralSettings(code))
+  );
 }
 
 /** A `set_config` ends with the transaction only if its third argument is literally true. */
