@@ -67,6 +67,12 @@ export class ItemSource<Value> {
       : Promise.reject(this.#failure);
   }
 
+  /** The connected client. @throws as {@link items} does */
+  async cache(): Promise<Cache | undefined> {
+    await this.items();
+    return (await this.#connection)?.cache;
+  }
+
   /**
    * Closes the client if it came from a function: nobody else has it. The next use connects again.
    * A client that the application has connected stays open.

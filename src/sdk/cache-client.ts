@@ -35,6 +35,7 @@ import type { ClusterMap, ShardView } from "./map/shard-view.js";
 import { TopologyWatcher } from "./map/topology.js";
 import type { NamespaceClient } from "./namespace-client.js";
 import { HotKeys, hotTickMs } from "./near/hot-keys.js";
+import { KeyWatches } from "./near/key-watches.js";
 import { NearCache, type NearSettings, type NearStats, nearTickMs } from "./near/near-cache.js";
 import { nearConnections } from "./near/near-connection.js";
 import { type ClientSettings, type ConnectOptions, resolveOptions } from "./options.js";
@@ -96,6 +97,10 @@ function nearCacheOf(
 /** Milliseconds within which a reachable node responds. */
 const answerMsMax = 1000;
 
+function keyWatchesOf(clientId: string, pool: VerifiedPool, router: Router): KeyWatches {
+  return new KeyWatches({ clientId, router, now, connect: nearConnections(pool) });
+}
+
 async function sleep(ms: number, signal?: AbortSignal): Promise<void> {
   // An abort ends the sleep early. The caller checks the signal itself.
   await delay(ms, undefined, signal === undefined ? {} : { signal }).catch(() => undefined);
@@ -126,6 +131,7 @@ export class CacheClient implements AsyncDisposable {
   readonly #parts: WatchedParts;
   readonly #near: NearCache | undefined;
   readonly #hot: HotKeys;
+  readonly #watches: KeyWatches;
   #hotTicks: NodeJS.Timeout | undefined;
   #nearTicks: NodeJS.Timeout | undefined;
   /** Addresses of all nodes in the latest map. */
@@ -171,6 +177,7 @@ export class CacheClient implements AsyncDisposable {
     this.#topology = topology;
     this.#near = settings.near && nearCacheOf(settings.near, settings.name, pool, router);
     this.#hot = this.#hotKeysOf(pool, router);
+    this.#watches = keyWatchesOf(settings.name, pool, router);
     const answers = async (address: string): Promise<boolean> =>
       (await pingMs({ pool, now }, address, answerMsMax)) !== undefined;
     const detours = new Detours({ now, answers });
@@ -237,6 +244,14 @@ export class CacheClient implements AsyncDisposable {
     const health = new NodeHealth();
     const channels = new ChannelPool({ health, now, isMember: () => false, ...this.#dialing });
     return this.#verified(channels, health).soleChannel(address);
+  }
+
+  /**
+   * Resolves when the key may have changed, at the latest after `timeoutMs`.
+   * @internal
+   */
+  nextChange(namespace: string, key: string, timeoutMs: number): Promise<void> {
+    return this.#watches.nextChange(namespace, key, timeoutMs);
   }
 
   #learned(map: ClusterMap): void {
@@ -392,6 +407,7 @@ export class CacheClient implements AsyncDisposable {
     this.#near?.close();
     clearInterval(this.#hotTicks);
     this.#hot.close();
+    this.#watches.close();
     this.#reachability.close();
     this.#topology.close();
     this.#streams.close();

@@ -139,6 +139,24 @@ describe.skipIf(isMissing)("a worker for cached queries", () => {
     expect((await goneAfter("TRUNCATE shop.orders", orders)).toSorted()).toEqual(["7", "any"]);
   });
 
+  it.each(["\uFEFFa", "\uFEFF", " a ", "e\u0301", "\u{1F600}"])("names the key %j", async (key) => {
+    const row = [rowTag(id, "shop.orders", [key, "1"])];
+    const insert = `INSERT INTO shop.orders VALUES ('${key}', 1)`;
+    expect(await goneAfter(insert, { row })).toEqual(["row"]);
+    expect(await goneAfter("DELETE FROM shop.orders", { row })).toEqual(["row"]);
+  });
+
+  it("wakes a client that waits for its position, and none that waits for another key", async () => {
+    const next = (key: string) => cache.nextChange(queriesName, key, 3_600_000);
+    // The first notification is the start of the subscription.
+    await Promise.all([next(positionKey(id)), next("other")]);
+    const other = next("other").then(() => "other");
+    const position = next(positionKey(id)).then(() => "position");
+    await goneAfter("UPDATE users SET name = 'awaited' WHERE id = 1", {});
+    await position;
+    expect(await Promise.race([other, position])).toBe("position");
+  });
+
   it("hears of cascades and of partitions", async () => {
     await postgres.sql("INSERT INTO users VALUES (2001, 9, 'last')");
     const tags = { ...tagsOf("public.users", "2001"), org: [tableTag(id, "public.orgs")] };

@@ -12,7 +12,7 @@ import {
 } from "../../sdk/query-board.js";
 import type { Ask } from "./database-session.js";
 import type { Write } from "./query-types.js";
-import type { WorkerStatus } from "./worker-status.js";
+import { positionOf, type WorkerStatus } from "./worker-status.js";
 import { cachedTablesOf, isEffective, redefinedTablesOf } from "./write-effects.js";
 
 export type OwnWritesParts = {
@@ -33,11 +33,7 @@ type Commit = {
   release: (() => void) | undefined;
 };
 
-/** The range of the polling interval. */
-const pollMsMin = 2;
-const pollMsMax = 50;
-/** After this long, the worker may be waiting for a WAL flush, or not know that a writer waits. */
-const slowMs = 25;
+const commitEndQuery = `${walEndQuery}, pg_current_wal_flush_lsn()::text AS flushed`;
 /** How far a near cache may lag by default. */
 const nearLagMs = 1000;
 
@@ -120,26 +116,27 @@ export class OwnWrites {
 
   async #awaitWorker(commit: Commit, database: string): Promise<boolean> {
     const { worker } = this.#parts;
-    let end: string | undefined;
-    let isSlow = false;
-    for (let ms = pollMsMin; this.#remainingMs(commit) > 0; ms = Math.min(1.2 * ms, pollMsMax)) {
+    let end: bigint | undefined;
+    while (this.#remainingMs(commit) > 0) {
       const heartbeat = await worker.heartbeatSince(commit.at);
       if (heartbeat !== "present") return heartbeat === "absent";
-      end ??= `${(await commit.ask(walEndQuery))[0]?.["at"]}`;
-      await delay(ms, undefined, { ref: false });
-      if (positionOf((await worker.position()) ?? "0/0") >= positionOf(end)) break;
-      if (isSlow || !commit.release || performance.now() - commit.at < slowMs) continue;
-      isSlow = true;
-      worker.hint(writersKey(database), performance.now());
-      // If this is not permitted, the worker flushes with its next heartbeat.
-      await commit.ask(flushWalQuery("application"), [end]).catch(() => undefined);
+      if (commit.release) worker.hint(writersKey(database), performance.now());
+      end ??= await walEndOf(commit);
+      const { position, outdated } = await worker.progress();
+      if (position >= end) break;
+      await outdated;
     }
     return true;
   }
 }
 
-/** PostgreSQL writes a position as two hexadecimal numbers: "16/B374D848". */
-function positionOf(text: string): bigint {
-  const [high = "0", low = "0"] = text.split("/");
-  return (BigInt(`0x${high}`) << 32n) | BigInt(`0x${low}`);
+/** A WAL position after the commit. If the caller waits, the WAL is flushed up to it. */
+async function walEndOf(commit: Commit): Promise<bigint> {
+  const [{ at, flushed } = {}] = await commit.ask(commitEndQuery);
+  const end = positionOf(`${at}`);
+  if (commit.release && positionOf(`${flushed}`) < end) {
+    // If this is not permitted, the worker flushes with its next heartbeat.
+    await commit.ask(flushWalQuery("application"), [`${at}`]).catch(() => undefined);
+  }
+  return end;
 }

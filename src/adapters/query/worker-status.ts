@@ -1,7 +1,8 @@
 // Reads what the CDC worker publishes for a database: its heartbeat, the list of tracked tables,
 // and the WAL position up to which it has invalidated.
 
-import { CacheError, json } from "../../sdk/index.js";
+import { setTimeout as delay } from "node:timers/promises";
+import { type Cache, type CacheClient, CacheError, json } from "../../sdk/index.js";
 import {
   boardKey,
   type Heartbeat,
@@ -21,6 +22,21 @@ export const queriesSource = { namespace: queriesName, isCreatedElsewhere: true 
 const fromPrimary = { readMode: "linearizable", timeoutMs: 1000 } as const;
 const hintTtlMs = 30_000;
 const hintRenewalMs = 5000;
+/** Notifications may be missing: a stream can break, and a namespace can turn them off. */
+const recheckMs = 20;
+
+type Progress = {
+  /** The WAL position (LSN) up to which changes are invalidated; 0 if unknown. */
+  readonly position: bigint;
+  /** Resolves when there may be a later one. */
+  readonly outdated: Promise<void>;
+};
+
+/** PostgreSQL writes a position as two hexadecimal numbers: "16/B374D848". */
+export function positionOf(text: string): bigint {
+  const [high = "0", low = "0"] = text.split("/");
+  return (BigInt(`0x${high}`) << 32n) | BigInt(`0x${low}`);
+}
 
 export class WorkerStatus {
   /** Without access, it would seem that no worker runs. */
@@ -33,7 +49,7 @@ export class WorkerStatus {
   #currentUntil = 0;
   #lastRead = { startedAt: 0, endedAt: Number.NEGATIVE_INFINITY, heartbeat: "present" as Presence };
   #reading: Promise<void> | undefined;
-  #position: Promise<string | undefined> | undefined;
+  #progress: Promise<Progress> | undefined;
   /** When each hint is due for renewal. */
   readonly #hints = new Map<string, number>();
 
@@ -70,16 +86,10 @@ export class WorkerStatus {
     return this.#lastRead.heartbeat;
   }
 
-  /** The WAL position (LSN) up to which changes are invalidated; undefined if unknown. */
-  position(): Promise<string | undefined> {
-    this.#position ??= this.#source
-      .items()
-      .then((items) => items.get(positionKey(this.#database), fromPrimary) as Promise<string>)
-      .catch(() => undefined)
-      .finally(() => {
-        this.#position = undefined;
-      });
-    return this.#position;
+  /** All waiting writers share one read for each update of the position. */
+  progress(): Promise<Progress> {
+    this.#progress ??= this.#readProgress(positionKey(this.#database));
+    return this.#progress;
   }
 
   /** Keeps a key alive that shows the worker what applications need. */
@@ -90,6 +100,27 @@ export class WorkerStatus {
       .items()
       .then((items) => items.set(key, true, { ttl: hintTtlMs }))
       .catch(() => undefined);
+  }
+
+  async #readProgress(key: string): Promise<Progress> {
+    const cache: (Cache & Partial<Pick<CacheClient, "nextChange">>) | undefined = await this.#source
+      .cache()
+      .catch(() => undefined);
+    // Watching starts before the read, so that no update falls between them.
+    const changed =
+      cache?.nextChange?.(queriesName, key, recheckMs) ??
+      delay(recheckMs, undefined, { ref: false });
+    const position = await this.#get(key)
+      .then((text) => positionOf(`${text ?? "0/0"}`))
+      .catch(() => 0n);
+    const outdated = changed.then(() => {
+      this.#progress = undefined;
+    });
+    return { position, outdated };
+  }
+
+  async #get(key: string): Promise<unknown> {
+    return (await this.#source.items()).get(key, fromPrimary);
   }
 
   async #read(): Promise<void> {

@@ -35,12 +35,8 @@ export type QueryInvalidatorParts = {
 };
 
 const reviewMs = 1000;
-/**
- * The least time between two updates of the position. Changes to unread tables advance it too, so
- * it is short only if a writer probably waits.
- */
-const positionIntervalMs = { afterInvalidation: 2, withWriters: 10, otherwise: 200 };
-const afterInvalidationMs = 20;
+/** Unrelated WAL advances the position too. While no writer waits, it is published this rarely. */
+const idleIntervalMs = 200;
 
 export class QueryInvalidator implements Disposable {
   readonly board: QueryBoard;
@@ -59,7 +55,7 @@ export class QueryInvalidator implements Disposable {
   #timer: NodeJS.Timeout | undefined;
   #isStarted = false;
   #isPublishing = false;
-  #hasNewInvalidations = false;
+  /** Until then, a writer may be waiting whose hint no review has seen yet. */
   #urgentUntil = 0;
   #hasWriters = false;
 
@@ -144,7 +140,7 @@ export class QueryInvalidator implements Disposable {
       return this.#parts.invalidate(targets, signal);
     });
     if (targets.size === 0) this.#parts.onInvalidated(tags.length);
-    this.#hasNewInvalidations = true;
+    this.#urgentUntil = performance.now() + idleIntervalMs;
   }
 
   async #reviewRegularly(): Promise<void> {
@@ -176,18 +172,15 @@ export class QueryInvalidator implements Disposable {
 
   #confirm(position: LogPosition): void {
     this.#confirmed = position;
-    if (this.#hasNewInvalidations) this.#urgentUntil = performance.now() + afterInvalidationMs;
-    if (position >= this.#invalidated) this.#hasNewInvalidations = false;
     void this.#publishPosition();
   }
 
   async #publishPosition(): Promise<void> {
     const { signal } = this.#end;
     if (this.#isPublishing || signal.aborted || this.#published >= this.#confirmed) return;
-    const { afterInvalidation, withWriters, otherwise } = positionIntervalMs;
-    const usualMs = this.#hasWriters ? withWriters : otherwise;
-    const intervalMs = this.#publishedAt < this.#urgentUntil ? afterInvalidation : usualMs;
-    const waitMs = this.#publishedAt + intervalMs - performance.now();
+    const now = performance.now();
+    const isAwaited = this.#hasWriters || now < this.#urgentUntil;
+    const waitMs = isAwaited ? 0 : this.#publishedAt + idleIntervalMs - now;
     clearTimeout(this.#timer);
     if (waitMs > 0) {
       this.#timer = setTimeout(() => void this.#publishPosition(), waitMs).unref();

@@ -9,7 +9,7 @@ import { databaseShare, delayP99, judge, p50Ratio } from "./readers.js";
 import { Shop } from "./shop.js";
 import { tenantFigures, tenantTables } from "./tenants.js";
 
-const noPostgresCode = 3;
+const exitCodes = { met: 0, failed: 1, missedTarget: 3 };
 const shareMax = 0.02;
 const ratioMax = 0.2;
 const delayMsMax = 50;
@@ -31,7 +31,7 @@ async function main(): Promise<void> {
   });
   if (postgresPrograms() === undefined) {
     process.stderr.write(`demo:queries: ${noPostgres}\n`);
-    process.exit(noPostgresCode);
+    process.exit(exitCodes.failed);
   }
   const leaseMs = values.lease === undefined ? undefined : Number(values.lease);
   await using shop = await Shop.start(Number(values["base-port"]), leaseMs, tenantTables);
@@ -43,8 +43,8 @@ async function main(): Promise<void> {
   const tenants = await tenantFigures(shop, Number(values.seconds));
   const { client, addresses } = shop.cluster;
   const orms = await compareOrms(shop.postgres, client, addresses);
+  const isCorrect = wrong === 0 && Object.values(orms).every(Boolean);
   const isMet =
-    wrong === 0 &&
     delayMsP99 <= delayMsMax &&
     share <= shareMax &&
     ratio <= ratioMax &&
@@ -52,17 +52,20 @@ async function main(): Promise<void> {
     tenants.p50RatioAt20 <= 0.6 &&
     tenants.p50RatioAt200 <= 1.2 &&
     tenants.unreadTableCpuPct <= 5 &&
-    Object.values(orms).every(Boolean);
+    tenants.writeExtraMs <= 10 &&
+    tenants.unreadWriteRatio <= 1.3;
   const result = { wrong, reads, databaseShare: share, p50Ratio: ratio, delayMsP99, orms, tenants };
-  const verdict = isMet ? "all targets are met\n" : "a target was missed\n";
+  const speed = isMet ? "all targets are met\n" : "a target was missed\n";
+  const verdict = isCorrect ? speed : "a result was stale or wrong\n";
   process.stdout.write(values.json ? `${JSON.stringify(result)}\n` : verdict);
-  process.exitCode = isMet ? 0 : 1;
+  if (isCorrect) process.exitCode = isMet ? exitCodes.met : exitCodes.missedTarget;
+  else process.exitCode = exitCodes.failed;
 }
 
 main().then(
   () => process.exit(),
   (error: unknown) => {
     process.stderr.write(`demo:queries: ${error instanceof Error ? error.stack : String(error)}\n`);
-    process.exit(1);
+    process.exit(exitCodes.failed);
   },
 );

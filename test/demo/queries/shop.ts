@@ -10,7 +10,13 @@ import { Kysely, PostgresDialect } from "kysely";
 import pg from "pg";
 import { holdfastCache, type QueryCacheOptions } from "../../../src/adapters/kysely.js";
 import { type CacheClient, connect, json } from "../../../src/sdk/index.js";
-import { databaseIdQuery, positionKey, queriesName } from "../../../src/sdk/query-board.js";
+import {
+  boardKey,
+  databaseIdQuery,
+  positionKey,
+  type QueryBoard,
+  queriesName,
+} from "../../../src/sdk/query-board.js";
 import { OwnPostgres, postgresPrograms } from "../../origin/own-postgres.js";
 import { BenchCluster } from "../../support/cluster.js";
 import { removeOnExit, say } from "../../support/command-line.js";
@@ -129,6 +135,13 @@ export class Shop implements AsyncDisposable {
   async position(): Promise<string | undefined> {
     const items = this.cluster.client.namespace(queriesName, { codec: json<string>() });
     return items.get(positionKey(this.#id));
+  }
+
+  /** Whether the worker skips the table's changes; undefined while it publishes nothing. */
+  async isUnread(table: string): Promise<boolean | undefined> {
+    const items = this.cluster.client.namespace(queriesName, { codec: json<QueryBoard>() });
+    const board = await items.get(boardKey(this.#id));
+    return board && `public.${table}` in board.uncached;
   }
 
   /** Waits until the worker has invalidated everything up to a position of the log. */

@@ -2,7 +2,7 @@
 // a list and a count query for each of 100 tenants.
 
 import { setTimeout as delay } from "node:timers/promises";
-import { type Kysely, sql } from "kysely";
+import { type Kysely, type RawBuilder, sql } from "kysely";
 import { say } from "../../support/command-line.js";
 import { processorUsOfThreads } from "../../support/machine.js";
 import { quantile } from "../../support/samples.js";
@@ -13,6 +13,8 @@ export type TenantFigures = {
   readonly p50RatioAt20: number;
   readonly p50RatioAt200: number;
   readonly unreadTableCpuPct: number;
+  readonly writeExtraMs: number;
+  readonly unreadWriteRatio: number;
 };
 
 type Tables = { readonly issues: { readonly id: number; readonly org_id: number } };
@@ -20,6 +22,8 @@ type Tables = { readonly issues: { readonly id: number; readonly org_id: number 
 const tenants = 100;
 const issues = 10_000;
 const readsPerSecond = 200;
+const writesPerSecond = 20;
+const tableStateMsMax = 60_000;
 
 /** With the replica identity that `holdfast origin check` recommends. */
 export const tenantTables = `
@@ -41,6 +45,46 @@ export async function tenantFigures(shop: Shop, seconds: number): Promise<Tenant
     p50RatioAt20: at20.p50Ratio,
     p50RatioAt200: at200.p50Ratio,
     unreadTableCpuPct,
+    ...(await writeFigures(shop, seconds)),
+  };
+}
+
+async function writeFigures(
+  shop: Shop,
+  seconds: number,
+): Promise<Pick<TenantFigures, "writeExtraMs" | "unreadWriteRatio">> {
+  await using cached = shop.open<Tables>({});
+  await using uncached = shop.open<Tables>(undefined);
+  /** Alternates between both, so that they meet the same load. */
+  const mediansOf = async (write: () => RawBuilder<unknown>): Promise<[number, number]> => {
+    const times: [number[], number[]] = [[], []];
+    await atRate(2 * writesPerSecond, seconds, async (turn) => {
+      const begunAt = performance.now();
+      await write().execute(turn % 2 === 0 ? cached : uncached);
+      times[turn % 2]?.push(performance.now() - begunAt);
+    });
+    return [quantile(times[0], 0.5), quantile(times[1], 0.5)];
+  };
+  const update = () => sql`UPDATE issues SET votes = votes + 1 WHERE id = ${below(issues)}`;
+  const insert = () => sql`INSERT INTO events DEFAULT VALUES`;
+  const whileReading = () =>
+    Promise.all([mediansOf(update), atRate(readsPerSecond, seconds, () => timedRead(cached))]);
+  const warmUp = async (table: string, isUnread: boolean, work: () => Promise<unknown>) => {
+    const deadline = performance.now() + 1000 * seconds + tableStateMsMax;
+    do {
+      if (performance.now() > deadline) throw new Error(`the worker misjudges the table ${table}`);
+      await work();
+    } while ((await shop.isUnread(table)) !== isUnread);
+  };
+  await warmUp("issues", false, whileReading);
+  const [[adapted, direct]] = await whileReading();
+  say(`a write takes ${adapted.toFixed(2)} ms, ${direct.toFixed(2)} ms without the cache`);
+  await warmUp("events", true, () => mediansOf(insert));
+  const [unread, plain] = await mediansOf(insert);
+  say(`on an unread table ${unread.toFixed(2)} ms, ${plain.toFixed(2)} ms without the cache`);
+  return {
+    writeExtraMs: Number((adapted - direct).toFixed(2)),
+    unreadWriteRatio: Number((unread / plain).toFixed(3)),
   };
 }
 
