@@ -1,4 +1,5 @@
 // Which changes invalidate a statement, and that every way to write waits for the invalidation.
+
 import { sql } from "drizzle-orm";
 import { drizzle } from "drizzle-orm/postgres-js";
 import { CompiledQuery, Kysely, PostgresDialect } from "kysely";
@@ -13,6 +14,8 @@ import {
   queryStats,
 } from "../../src/adapters/kysely.js";
 import * as forPrisma from "../../src/adapters/prisma.js";
+import { askEach } from "../../src/adapters/query/database-session.js";
+import { analysisLock, busyReason, explain } from "../../src/adapters/query/explain-statement.js";
 import { eventually } from "../eventually.js";
 import { noPostgres, postgresPrograms } from "../origin/own-postgres.js";
 import { newPrisma, type TestPrisma } from "./prisma-client.js";
@@ -28,6 +31,12 @@ const schema = `${prismaTables};
   CREATE FUNCTION total(orgs) RETURNS bigint STABLE LANGUAGE sql AS 'SELECT count(*) FROM issues';
   CREATE FUNCTION near(int, int) RETURNS bool LANGUAGE sql AS 'SELECT count(*) > 0 FROM issues';
   CREATE OPERATOR <~> (FUNCTION = near, LEFTARG = int, RIGHTARG = int);
+  CREATE TABLE days (day int PRIMARY KEY, n int) PARTITION BY LIST (day);
+  ${"CREATE INDEX ON days (n);".repeat(15)}
+  DO $$ BEGIN FOR i IN 1..50 LOOP
+    EXECUTE format('CREATE TABLE day_%s PARTITION OF days FOR VALUES IN (%s)', i, i);
+  END LOOP; END $$;
+  CREATE FUNCTION every_day() RETURNS SETOF days STABLE LANGUAGE sql AS 'TABLE days';
   CREATE TABLE guarded (id int PRIMARY KEY);
   ALTER TABLE guarded ENABLE ROW LEVEL SECURITY; CREATE POLICY own ON guarded USING (near(id, 1))`;
 
@@ -79,6 +88,7 @@ describe.skipIf(isMissing)("the query cache", () => {
       [byOrg, byId],
     ],
     ["orgs WHERE id = ANY ($1)", [[...Array(40).keys()]], ["orgs: any row"]],
+    ["days WHERE day = $1", [1], ["days: any row"]],
     ["guarded", [], ["guarded: any row"]],
   ])("reports what invalidates: %s", async (from, values, changes) => {
     const [db, statement] = [open({ scope: "server" }), `SELECT * FROM ${from}`];
@@ -96,6 +106,8 @@ describe.skipIf(isMissing)("the query cache", () => {
     ["SELECT 'today 10:00'::timestamp FROM orgs", "today 10:00"],
     ["SELECT table_to_xml('issues', true, true, '') FROM orgs", "it calls table_to_xml"],
     ["SELECT relname FROM pg_class, orgs", "pg_class"],
+    ["SELECT o.total FROM orgs o, days WHERE day = 1", "too many partitions"],
+    ["SELECT relname FROM pg_class, days WHERE day = 1", "too many partitions"],
     ["SELECT 1", "it reads no table"],
   ])("reports why it bypasses: %s", async (statement, reason) => {
     const db = open();
@@ -105,6 +117,29 @@ describe.skipIf(isMissing)("the query cache", () => {
       expect(stats).toMatchObject({ misses: 0, bypassReason: expect.stringContaining(reason) });
     });
     expect(await run(db, "SELECT * FROM pg_prepared_statements")).toEqual([]);
+  });
+
+  it.each(["days", "every_day()"])("does not lock all partitions to analyze %s", async (from) => {
+    const client = await scene.postgres.connect();
+    onTestFinished(() => client.end());
+    const ask = async (text: string, values: readonly string[] = []) =>
+      (await client.query(text, [...values])).rows;
+    await ask("BEGIN");
+    const result = await explain(`SELECT * FROM ${from}`, (all) => askEach(ask, all));
+    expect(result).toMatchObject({ plan: null });
+    const locks = "SELECT FROM pg_locks WHERE pid = pg_backend_pid() AND relation >= 16384";
+    expect((await ask(locks)).length).toBeLessThan(2);
+    await ask("ROLLBACK");
+  });
+
+  it("bypasses the cache while another session analyzes, and then retries", async () => {
+    const db = open();
+    const read = () => run(db, title);
+    await scene.postgres.sql(`SELECT pg_advisory_lock(${analysisLock})`);
+    const outcomes = await scene.outcomes(read);
+    await scene.postgres.sql("SELECT pg_advisory_unlock_all()");
+    expect(outcomes).toEqual([`database: ${busyReason}`]);
+    await untilHit(read);
   });
 
   it("keeps the properties of a result of postgres.js", async () => {

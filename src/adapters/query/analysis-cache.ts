@@ -1,8 +1,10 @@
 // Caches the analysis of each SQL statement (which tables and rows it reads) until the schema or
 // the session changes, and limits how often the database is asked for a new analysis.
 
+import { setTimeout as delay } from "node:timers/promises";
 import type { QueryBoard } from "../../sdk/query-board.js";
 import type { Ask, Batch, SessionFacts } from "./database-session.js";
+import { busyReason } from "./explain-statement.js";
 import { type Analysis, analyze } from "./statement-analysis.js";
 import { TextMap } from "./text-map.js";
 
@@ -10,6 +12,7 @@ type Entry = {
   schemaVersion?: string;
   session?: string;
   retryAt?: number | undefined;
+  pending?: Promise<unknown>;
   result?: Analysis | string | Promise<Analysis | string>;
 };
 
@@ -17,6 +20,10 @@ type Entry = {
 const burst = 200;
 const perSecond = 5;
 const retryMs = 5000;
+/** The mean delay after another session held the advisory lock. */
+const busyRetryMs = 100;
+/** An analysis on a dead connection must not hold up its callers, or the queue. */
+const timeoutMs = 10_000;
 
 export class AnalysisCache {
   readonly #ask: Ask;
@@ -24,6 +31,9 @@ export class AnalysisCache {
   readonly #entries = new TextMap<Entry>(() => ({}));
   #tokens = burst;
   #refilledAt = 0;
+  /** Analyses run in turn, since they would only compete for the advisory lock. */
+  #queue: Promise<unknown> = Promise.resolve();
+  #queued = 0;
 
   constructor(ask: Ask, batch: Batch) {
     this.#ask = ask;
@@ -36,23 +46,33 @@ export class AnalysisCache {
     const isCurrent = entry.schemaVersion === board.schemaVersion && entry.session === facts.text;
     const isDue = entry.retryAt !== undefined && performance.now() >= entry.retryAt;
     if (entry.result !== undefined && isCurrent && !isDue) return entry.result;
+    if (this.#queued >= burst) return busyReason;
     // Half of the budget is reserved for statements that have been seen before.
     if (!this.#takeToken(entry.result === undefined ? burst / 2 : 0)) {
       const reason = "too many new SQL statements to analyze; pass values as parameters";
       entry.result ??= reason;
       return reason;
     }
-    const pending: Promise<Analysis | string> = this.#analyze(sql, board).then((result) => {
-      if (entry.result !== pending) return result;
-      if (typeof result === "string") entry.retryAt = performance.now() + retryMs;
+    const isFirst = this.#queued++ === 0;
+    const pending: Promise<Analysis | string> = this.#queue.then(async () => {
+      const late = delay(timeoutMs, "its analysis timed out", { ref: false });
+      const result = await Promise.race([this.#analyze(sql, board), late]);
+      this.#queued--;
+      if (result === busyReason) this.#tokens++;
+      if (entry.pending !== pending) return result;
+      const waitMs = result === busyReason ? busyRetryMs * (0.5 + Math.random()) : retryMs;
+      if (typeof result === "string") entry.retryAt = performance.now() + waitMs;
       entry.result = result;
       return result;
     });
+    this.#queue = pending;
     entry.schemaVersion = board.schemaVersion;
     entry.session = facts.text;
     entry.retryAt = undefined;
-    entry.result = pending;
-    return pending;
+    entry.pending = pending;
+    // Callers do not wait for the analyses of other statements.
+    entry.result = isFirst ? pending : busyReason;
+    return entry.result;
   }
 
   async #analyze(sql: string, board: QueryBoard): Promise<Analysis | string> {

@@ -9,6 +9,7 @@ import { type CacheSource, ItemSource } from "../item-source.js";
 import { AnalysisCache } from "./analysis-cache.js";
 import { isDatabaseAway } from "./database-errors.js";
 import { type Ask, type Batch, DatabaseSession, type SessionFacts } from "./database-session.js";
+import { busyReason } from "./explain-statement.js";
 import { hasUnconfirmedWrite, OwnWrites } from "./own-writes.js";
 import { allTagsOf, type Circumstances, type Plan, planOf } from "./query-plan.js";
 import type {
@@ -213,6 +214,7 @@ export class QueryCache {
     const { schemaVersion } = this.#worker.board;
     const pending = this.#analysisOf(read.query, facts, this.#worker.board);
     const analysis = pending instanceof Promise ? await pending : pending;
+    if (analysis === busyReason) return analysis;
     if (typeof analysis === "string") return this.warn(analysis);
     if (pending instanceof Promise) await this.#worker.refresh(facts.database);
     // The heartbeat vouches only for the latest board.

@@ -115,6 +115,11 @@ function redefinedBy(text: string): Write["redefines"] {
   const has = (command: string): boolean => new RegExp(start + command, "i").test(words);
   if (has(String.raw`alter\s+(?:type|schema)\b[^;]*\brename\b`)) return "any";
   if (!has(String.raw`(?:alter|drop|truncate|create\s+(?:or|policy))\b`)) return undefined;
+  return namesIn(text);
+}
+
+/** Every word that may be an identifier. */
+export function namesIn(text: string): string[] {
   return [...new Set(withoutComments(text).match(new RegExp(anyName, "gi"))?.map(identifierOf))];
 }
 

@@ -2,17 +2,12 @@
 // without running it. The locks that this takes name every table and view, and the plan shows the
 // conditions and function calls after views and policies have been expanded.
 
-import { type KeyKind, keyKindSql, type QueryBoard, tableName } from "../../sdk/query-board.js";
+import { type QueryBoard, tableName } from "../../sdk/query-board.js";
 import { type Ask, type Batch, firstUserOid } from "./database-session.js";
-import {
-  type Filters,
-  nodesOf,
-  PlanFilters,
-  type PlanNode,
-  parameterOffset,
-} from "./plan-filters.js";
+import { type Explanation, explain } from "./explain-statement.js";
+import { type Filters, nodesOf, PlanFilters, type PlanNode } from "./plan-filters.js";
 import type { TableUse } from "./query-types.js";
-import { callsIn, changingIn, isSafeCall, shiftParameters } from "./sql-words.js";
+import { callsIn, changingIn, isSafeCall, namesIn } from "./sql-words.js";
 
 type Scan = {
   readonly schema: string;
@@ -29,64 +24,6 @@ export type Analysis = {
   /** Why the result may change even if no row does. */
   readonly bypass: string | undefined;
 };
-
-type Relation = {
-  readonly schema: string;
-  readonly table: string;
-  /** The table at the top of its partition tree. */
-  readonly root: { readonly schema: string; readonly table: string } | null;
-  readonly kinds: Readonly<Record<string, KeyKind | null>> | null;
-  readonly view: { readonly version: string; readonly hasColumnAliases: boolean } | null;
-};
-type Explanation = {
-  readonly error?: string;
-  readonly plan: readonly [{ readonly Plan: PlanNode }];
-  readonly parameters: readonly string[] | null;
-  readonly relations: readonly Relation[] | null;
-  /** Plans do not show that a comparison has a COLLATE clause. */
-  readonly hasLooseCollations: boolean;
-};
-
-/** With these, the plan scans every partition and has all of a scan's conditions in its filter. */
-const disabledSettings = `jit constraint_exclusion enable_partition_pruning enable_indexscan
-  enable_indexonlyscan enable_bitmapscan enable_tidscan`.split(/\s+/);
-
-const lockedRelations = `SELECT nspname AS schema, relname AS "table",
-    (SELECT json_build_object('schema', s.nspname, 'table', r.relname) FROM pg_class r
-      JOIN pg_namespace s ON s.oid = r.relnamespace WHERE r.oid = pg_partition_root(c.oid)) AS root,
-    (SELECT json_object_agg(attname, ${keyKindSql}) FROM pg_attribute
-      WHERE attrelid = c.oid AND attnum > 0) AS kinds,
-    (SELECT json_build_object('version', left(md5(ev_action::text), 8),
-        'hasColumnAliases', ev_action::text ~ ':alias [{]ALIAS [^}]*:colnames [(]')
-      FROM pg_rewrite WHERE ev_class = c.oid AND ev_type = '1' AND relkind = 'v') AS view
-  FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
-  WHERE relkind NOT IN ('i', 'I', 't', 'c') AND c.oid = ANY (ARRAY(SELECT relation FROM pg_locks
-    WHERE pid = pg_backend_pid() AND relation >= ${firstUserOid}))`;
-
-// A DO block has neither parameters nor a result, so a transaction-local setting carries both.
-// It catches errors, so that they are not logged and the prepared statement is always removed.
-const deallocate = `IF EXISTS (SELECT FROM pg_prepared_statements WHERE name = 'holdfast_analysis')
-  THEN DEALLOCATE holdfast_analysis; END IF`;
-const explainBlock = `DO $$ DECLARE plan json; types text[]; result json; BEGIN
-  SET LOCAL transaction_read_only = on; SET LOCAL lock_timeout = '1s';
-  ${deallocate};
-  BEGIN
-    SET LOCAL plan_cache_mode = force_generic_plan; SET LOCAL max_parallel_workers_per_gather = 0;
-    ${disabledSettings.map((name) => `SET LOCAL ${name} = off;`).join(" ")}
-    EXECUTE format('PREPARE holdfast_analysis (bool%s) AS %s',
-      repeat(', bool', ${parameterOffset - 1}), current_setting('holdfast.analysis'));
-    types := (SELECT parameter_types FROM pg_prepared_statements WHERE name = 'holdfast_analysis');
-    EXECUTE format('EXPLAIN (VERBOSE, COSTS OFF, FORMAT JSON) EXECUTE holdfast_analysis (NULL%s)',
-      repeat(', NULL', cardinality(types) - 1)) INTO plan;
-    SET LOCAL enable_indexscan = on;
-    result := json_build_object('plan', plan, 'parameters', types[${parameterOffset + 1}:],
-      'relations', (SELECT json_agg(r) FROM (${lockedRelations}) r),
-      'hasLooseCollations', EXISTS (SELECT FROM pg_collation WHERE NOT collisdeterministic));
-  EXCEPTION WHEN OTHERS THEN result := json_build_object('error', SQLERRM);
-  END;
-  ${deallocate};
-  PERFORM set_config('holdfast.analysis', result::text, true);
-END $$`;
 
 /**
  * The named functions that are not immutable, and all of the database's own operators and casts.
@@ -117,17 +54,8 @@ export async function analyze(
   board: QueryBoard,
   { ask, batch }: { readonly ask: Ask; readonly batch: Batch },
 ): Promise<Analysis | string> {
-  const statement = shiftParameters(sql, parameterOffset);
-  const results = await batch([
-    ["SELECT set_config('holdfast.analysis', $1, true) IS NULL AS ignored", [statement]],
-    [explainBlock],
-    ["SELECT current_setting('holdfast.analysis') AS result"],
-  ]);
-  const row = results.at(-1)?.[0];
-  const explanation = JSON.parse(`${row?.["result"]}`) as Explanation;
-  if (explanation.error !== undefined) {
-    return `PostgreSQL cannot plan it: ${shiftParameters(explanation.error, -parameterOffset)}`;
-  }
+  const explanation = await explain(sql, batch);
+  if (typeof explanation === "string") return explanation;
   const views: string[] = [];
   for (const { schema, table, view } of explanation.relations ?? []) {
     const name = tableName(schema, table);
@@ -135,7 +63,8 @@ export async function analyze(
     if (board.views[name]?.version !== view.version) return `view ${name} was just redefined`;
     views.push(name);
   }
-  const nodes = nodesOf(explanation.plan[0].Plan);
+  const root = explanation.plan?.[0].Plan;
+  const nodes = root === undefined ? [] : nodesOf(root);
   const expressions = nodes.flatMap(expressionsOf).join(",\n");
   // The plan omits inlined functions and some clauses, such as LIMIT and VALUES.
   const viewCalls = views.flatMap((name) => board.views[name]?.calls ?? []);
@@ -145,7 +74,9 @@ export async function analyze(
     scans: scansOf(explanation, callsIn(sql), board),
     views: views.sort(),
     calls,
-    gap: await opaqueCodeIn(`${sql}\n${expressions}`, calls, ask),
+    gap:
+      (root ? undefined : await gapWithoutPlan(sql, explanation, ask)) ??
+      (await opaqueCodeIn(`${sql}\n${expressions}`, calls, ask)),
     bypass: unknown === undefined ? changingIn(expressions) : `its plan has a ${unknown} node`,
   };
 }
@@ -175,6 +106,22 @@ function expressionsOf(node: PlanNode): string[] {
     .filter((value) => typeof value === "string");
 }
 
+/** Without a plan, the locks still name all tables, unless the text may hide code or tables. */
+async function gapWithoutPlan(
+  sql: string,
+  { relations }: Explanation,
+  ask: Ask,
+): Promise<string | undefined> {
+  const names = namesIn(sql);
+  // Casts can be implicit, and `row.name` can call a function.
+  const code = await ask(opaqueCodeQuery, [JSON.stringify(names)]);
+  const mayHide =
+    code.some(({ kind, own }) => own === "true" && kind !== "operator") ||
+    relations?.some(({ view, hasChildren }) => view !== null || hasChildren) ||
+    names.some((name) => /^(?:pg_|information_schema$)/.test(name));
+  return mayHide ? "it reads too many partitions for a complete analysis" : undefined;
+}
+
 async function opaqueCodeIn(
   text: string,
   calls: readonly string[],
@@ -194,7 +141,7 @@ async function opaqueCodeIn(
 
 /** @param calls the names that precede a parenthesis in the statement */
 function scansOf(explanation: Explanation, calls: readonly string[], board: QueryBoard): Scan[] {
-  const [{ Plan: root }] = explanation.plan;
+  const root = explanation.plan?.[0].Plan ?? { "Node Type": "Result" };
   const relations = explanation.relations ?? [];
   const byName = new Map(relations.map((one) => [tableName(one.schema, one.table), one]));
   const nodes = nodesOf(root).filter((node) => node["Relation Name"] !== undefined);
