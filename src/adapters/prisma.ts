@@ -33,9 +33,10 @@ type Client = {
   /** Added by the read replica extension. */
   readonly $replica?: unknown;
   readonly _runtimeDataModel?: PrismaModels;
+  readonly _clientVersion?: string;
   readonly _globalOmit?: unknown;
   readonly _engineConfig?: {
-    readonly adapter?: { readonly options?: { schema?: string } };
+    readonly adapter?: { readonly options?: { schema?: string; userDefinedTypeParser?: unknown } };
     readonly inlineSchema?: string;
   };
   readonly _originalClient?: Executor;
@@ -165,8 +166,9 @@ class CachedClient {
     this.#tables = new PrismaTables(models, schema, engine?.inlineSchema ?? "");
     this.#cache = new QueryCache(cache, options, {
       // The same call gives other fields by another schema, as in the middle of a deployment.
-      kind: `prisma ${hashOf([models, engine?.inlineSchema])}`,
+      kind: `prisma ${hashOf([models, engine?.inlineSchema, client._clientVersion])}`,
       ask: (sql, values = []) => this.#ask(sql, values),
+      decoders: () => ({ others: engine?.adapter?.options?.userDefinedTypeParser }),
       classes: [this.#decimals],
     });
     const isSole = !soleClients.has(cache) || soleClients.get(cache) === executor;

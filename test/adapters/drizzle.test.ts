@@ -3,7 +3,7 @@
 import { and, eq, exists, sql } from "drizzle-orm";
 import { drizzle } from "drizzle-orm/node-postgres";
 import pg from "pg";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { cached, holdfastCache } from "../../src/adapters/drizzle.js";
 import { eventually } from "../eventually.js";
 import { noPostgres, postgresPrograms } from "../origin/own-postgres.js";
@@ -102,6 +102,22 @@ describe.skipIf(isMissing)("cached queries of Drizzle", () => {
     const write = other.update(posts).set({ content }).where(eq(posts.id, 2));
     await ("batch" in other ? other.batch([write]) : write);
     expect(await read()).toEqual([{ content }]);
+  });
+
+  it("decodes a cached result with the caller's type parsers", async () => {
+    const reads = [
+      async (from: Db) => await from.select({ n: sql`id::int2`, no: sql`NULL::int2` }).from(posts),
+      async (from: Db) => (await from.execute(sql`SELECT true n, id::int2 n FROM posts`)).rows,
+    ];
+    for (const read of reads) await read(db);
+    const { INT2 } = pg.types.builtins;
+    const before = pg.types.getTypeParser(INT2);
+    onTestFinished(() => pg.types.setTypeParser(INT2, before));
+    pg.types.setTypeParser(INT2, (text) => new Set([text]));
+    for (const read of reads) {
+      expect(await scene.outcomes(() => read(db))).toEqual(["hit"]);
+      expect(await read(db)).toStrictEqual(await read(direct));
+    }
   });
 
   it("says why it does not cache", async () => {

@@ -43,9 +43,9 @@ const schema = `${prismaTables};
 describe.skipIf(isMissing)("the query cache", () => {
   let scene: QueryScene;
   /** One connection, so that a write that waited for a second one would hang. */
-  const open = (more: QueryCacheOptions = {}) => {
+  const open = (more: QueryCacheOptions = {}, config: pg.PoolConfig = {}) => {
     const dialect = new PostgresDialect({
-      pool: new pg.Pool({ connectionString: scene.postgres.url, max: 1 }),
+      pool: new pg.Pool({ connectionString: scene.postgres.url, max: 1, ...config }),
     });
     const db = new Kysely<object>({
       dialect: holdfastCache(scene.cache, dialect, { ...scene.options, ...more }),
@@ -53,8 +53,8 @@ describe.skipIf(isMissing)("the query cache", () => {
     onTestFinished(() => db.destroy());
     return db;
   };
-  const openPostgresJs = () => {
-    const client = postgres(scene.postgres.url, { max: 1 });
+  const openPostgresJs = (config: object = {}) => {
+    const client = postgres(scene.postgres.url, { max: 1, ...config });
     onTestFinished(() => client.end());
     return forDrizzle.holdfastCache(scene.cache, drizzle(client), scene.options);
   };
@@ -140,6 +140,25 @@ describe.skipIf(isMissing)("the query cache", () => {
     await scene.postgres.sql("SELECT pg_advisory_unlock_all()");
     expect(outcomes).toEqual([`database: ${busyReason}`]);
     await untilHit(read);
+  });
+
+  it.each(["Kysely", "postgres.js"])("shares results of %s only if parsers match", async (orm) => {
+    const text = "SELECT role FROM users WHERE id = 1";
+    const [type] = await scene.postgres.sql<{ oid: number }>(`SELECT '"Role"'::regtype::oid`);
+    const oid = Number(type?.oid);
+    const readWith = async (parse: (text: string) => unknown): Promise<unknown[]> => {
+      if (orm === "Kysely") {
+        const types = new pg.TypeOverrides();
+        types.setTypeParser(oid, parse);
+        return run(open({}, { types }), text);
+      }
+      const role = { to: oid, from: [oid], serialize: String, parse };
+      return [...(await openPostgresJs({ types: { role } }).execute(text))];
+    };
+    const lower = (role: string) => role.toLowerCase();
+    expect(await readWith(lower)).toEqual([{ role: "admin" }]);
+    expect(await scene.outcomes(() => readWith(lower))).toEqual(["hit"]);
+    expect(await readWith((role) => role.slice(0, 1))).toEqual([{ role: "A" }]);
   });
 
   it("keeps the properties of a result of postgres.js", async () => {

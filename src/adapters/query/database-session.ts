@@ -2,6 +2,7 @@
 // keys. All connections of a pool are assumed to be identical until a statement changes one.
 
 import { databaseIdQuery } from "../../sdk/query-board.js";
+import { type Decoders, decodingColumns, decodingOf } from "./decoding.js";
 import { codeChangesSettings, setCommand } from "./sql-words.js";
 
 export type Rows = readonly Readonly<Record<string, unknown>>[];
@@ -28,6 +29,8 @@ export type SessionFacts = {
   readonly bypassesRowSecurity: boolean;
   /** All of it as text. */
   readonly text: string;
+  /** Identifies how this process encodes dates and decodes rows. */
+  readonly decoding: string;
 };
 
 /** Settings that change what a query returns for the same rows. */
@@ -35,13 +38,6 @@ const settings = [
   ...["TimeZone", "DateStyle", "IntervalStyle", "extra_float_digits", "bytea_output", "role"],
   ...["lc_monetary", "lc_numeric", "lc_time", "default_text_search_config", "search_path"],
   ...["transform_null_equals", "xmlbinary", "xmloption", "timezone_abbreviations", "row_security"],
-];
-
-/** Values whose types in JavaScript are for the application to choose. */
-const samples = [
-  ...["'1'::int8", "'1.5'::numeric", "'2000-01-02'::date", "'2000-01-02'::timestamp"],
-  ...["'2000-01-02'::timestamptz", "'{}'::jsonb", "true", "'1.5'::float8", "'\\x00'::bytea"],
-  "'{1}'::int8[]",
 ];
 
 /** Source code by which a function may change a setting, in PostgreSQL's syntax for patterns. */
@@ -63,7 +59,7 @@ const question = `SELECT (${databaseIdQuery}) AS "id", pg_is_in_recovery()::text
     AS "state", (SELECT json_agg(json_build_array(lower(proname), body))::text
     FROM (SELECT proname, ${functionBody} AS body FROM pg_proc WHERE oid >= ${firstUserOid}) AS own
     WHERE body ~* $re$${mayChangeSetting}$re$) AS "setters",
-  ${samples.map((sample, at) => `${sample} AS "v${at}"`).join(", ")}`;
+  ${decodingColumns}`;
 
 /** Milliseconds after which the database is asked again, and after a failure. */
 const validMs = 10_000;
@@ -82,6 +78,7 @@ export class CalledFunctions extends Set<string> {
 
 export class DatabaseSession {
   readonly #ask: Ask;
+  readonly #decoders: () => Decoders;
   #facts: SessionFacts | undefined;
   /** Earlier answers, and when they were replaced. */
   readonly #past = new Map<string, number>();
@@ -94,7 +91,8 @@ export class DatabaseSession {
   #spoiled: string | undefined;
   #trouble: { readonly text: string; readonly until: number } | undefined;
 
-  constructor(ask: Ask) {
+  constructor(ask: Ask, decoders: () => Decoders = () => ({})) {
+    this.#decoders = decoders;
     this.#ask = ask;
   }
 
@@ -138,8 +136,7 @@ export class DatabaseSession {
       const bodies = JSON.parse(`${row["setters"] ?? "[]"}`) as [name: string, body: string][];
       this.#setters = bodies.filter(([, body]) => codeChangesSettings(body)).map(([name]) => name);
       this.noteCalls(this.#called);
-      const kinds = samples.map((_sample, at) => kindOf(row[`v${at}`]));
-      const text = JSON.stringify([id, replica, schemas, state, exempt, kinds]);
+      const text = JSON.stringify([id, replica, schemas, state, exempt]);
       if (this.#facts === undefined) this.#trouble = undefined;
       if (this.#facts !== undefined && this.#facts.text !== text) this.#noteChange(text, now);
       this.#facts = {
@@ -149,6 +146,7 @@ export class DatabaseSession {
         role: `${role}`,
         bypassesRowSecurity: exempt === "true",
         text,
+        decoding: decodingOf(row, this.#decoders()),
       };
       this.#nextAt = now + validMs;
     } catch (error) {
@@ -178,9 +176,4 @@ export class DatabaseSession {
     const reason = "pooled database connections have different session settings";
     this.#trouble = { text: reason, until: now + mixedMs };
   }
-}
-
-function kindOf(value: unknown): string {
-  if (typeof value !== "object" || value === null) return typeof value;
-  return value.constructor?.name ?? "object";
 }

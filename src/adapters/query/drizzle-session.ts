@@ -3,7 +3,16 @@
 
 import type { CacheSource } from "../item-source.js";
 import { type Ask, askEach, type Rows, type Statement } from "./database-session.js";
+import type { Decoders, TypeParsers } from "./decoding.js";
 import type { Invalidation } from "./drizzle-option.js";
+import {
+  canSkipDecoding,
+  decodeRows,
+  type PgConfigs,
+  resultOf,
+  skipDecoding,
+  storedFormOf,
+} from "./drizzle-results.js";
 import { type NeonClient, neonBatch } from "./neon-batch.js";
 import { QueryCache, withOptions, writesOf } from "./query-cache.js";
 import type { QueryCacheOptions, TableUse, Write } from "./query-types.js";
@@ -12,7 +21,7 @@ import { classify } from "./sql-words.js";
 type Run = () => Promise<unknown>;
 type Fields = Readonly<Record<string | symbol, unknown>>;
 type Text = { readonly sql: string; readonly params: readonly unknown[] };
-type Prepared = {
+type Prepared = PgConfigs & {
   execute(): Promise<unknown>;
   /** Drizzle 0.44 and 0.45. */
   cache?: unknown;
@@ -31,6 +40,13 @@ export type Session = {
   /** Only Neon over HTTP, which has no other transactions. */
   batch?(queries: readonly Batched[]): Promise<unknown>;
 };
+/** One execution of a prepared query. */
+type Execution = Text & {
+  /** Distinguishes the results that the driver can return for the same SQL. */
+  readonly form: string;
+  readonly isUndecoded: boolean;
+  readonly load: Run;
+};
 /** What `$withCache` was called with. */
 type OwnConfig = {
   readonly enable?: boolean;
@@ -43,6 +59,7 @@ export class CachedSession {
   readonly #session: Session;
   readonly #transact: Transact;
   readonly #neon: NeonClient | undefined;
+  #types: TypeParsers | undefined;
   /** Why no query of this session is cached. */
   #pinned: string | undefined;
 
@@ -55,7 +72,10 @@ export class CachedSession {
     this.#cache = new QueryCache(cache, options, {
       // Drivers return different objects for the same query.
       kind: `drizzle ${Reflect.get(session.constructor, Symbol.for("drizzle:entityKind"))}`,
-      ask: askOn(session),
+      ask: askOn(session, (result) => {
+        this.#types = result["_types"] as TypeParsers | undefined;
+      }),
+      decoders: () => this.#decoders(),
       batch: (statements) => this.#batch(statements),
     });
     session.prepareQuery = (query, ...more) =>
@@ -83,6 +103,16 @@ export class CachedSession {
     return this.#cache.invalidate([tables].flat().map(tableOf), [tags].flat());
   }
 
+  #decoders(): Decoders {
+    // The options of postgres.js.
+    const { options = {} } = (this.#session.client ?? {}) as { readonly options?: Fields };
+    const { parsers = {}, serializers = {}, transform } = options;
+    // It adds the same function for every array type that exists when it connects.
+    const scalars = Object.entries(parsers as Fields).filter(([, one]) => !Object(one).array);
+    const others = scalars.map(([oid, parse]) => [oid, parse, (serializers as Fields)[oid]]);
+    return { types: this.#types, others: [others, transform] };
+  }
+
   async #batch(statements: readonly Statement[]): Promise<Rows[]> {
     if (this.#neon) return (await neonBatch(this.#neon, statements)).map(({ rows }) => rows);
     return this.#transact((tx) => askEach(this.#askIn(tx), statements)) as Promise<Rows[]>;
@@ -98,26 +128,33 @@ export class CachedSession {
     if (executor !== undefined) {
       const [mode, , mapper] = more;
       const form = mode === "raw" ? mode : `${mode} ${mapper !== undefined}`;
-      prepared.executor = (params) =>
-        this.#run({ sql, params: params ?? [] }, form, () => executor.call(prepared, params));
+      prepared.executor = (params) => {
+        const load = () => executor.call(prepared, params);
+        return this.#run({ sql, params: params ?? [], form, isUndecoded: false, load });
+      };
     } else if (queryWithCache !== undefined) {
       const [fields, , , mapper, , own] = more;
       const form = fields === undefined && mapper === undefined ? "raw" : "arrays";
       // Drizzle would ask its own cache.
       prepared.cache = undefined;
-      prepared.queryWithCache = (text, params, run) => {
-        const load = () => queryWithCache.call(prepared, text, params, run);
-        return withOwn(own as OwnConfig, () => this.#run({ sql: text, params }, form, load));
+      const maySkip = classify(sql).isQuestion && canSkipDecoding(this.#session.client);
+      const types = maySkip ? skipDecoding(prepared) : undefined;
+      prepared.queryWithCache = async (text, params, run) => {
+        // Without a cache, Drizzle's method only wraps errors.
+        const wrapped = (work: Run) => queryWithCache.call(prepared, text, params, work);
+        const load = () => wrapped(run);
+        const query = { sql: text, params, form, isUndecoded: types !== undefined, load };
+        const result = await withOwn(own as OwnConfig, () => this.#run(query));
+        return types === undefined ? result : wrapped(async () => decodeRows(result, types));
       };
     } else this.#cache.warn("this version of Drizzle is not supported; use 0.44 to 1.0");
     return prepared;
   }
 
-  /** @param form distinguishes the results that the driver can return for the same SQL */
-  #run(query: Text, form: string, load: Run): Promise<unknown> {
+  #run(query: Execution): Promise<unknown> {
     this.#cache.notice(query.sql, false);
     this.#cache.noticePooled(query.sql);
-    const run = classify(query.sql).isQuestion ? () => this.#read(query, form, load) : load;
+    const run = classify(query.sql).isQuestion ? () => this.#read(query) : query.load;
     const writes = writesOf(query.sql);
     if (writes.length === 0) return run();
     if (this.#pinned === undefined) return this.#cache.write(writes, run);
@@ -125,8 +162,9 @@ export class CachedSession {
     return run().finally(() => this.#cache.mayHaveCommitted(writes));
   }
 
-  async #read({ sql, params }: Text, form: string, load: Run): Promise<unknown> {
-    const query = { name: sql, parts: [sql, params, form], bypass: this.#pinned, values: params };
+  async #read({ sql, params, form, isUndecoded, load }: Execution): Promise<unknown> {
+    const parts = [sql, params, form, isUndecoded];
+    const query = { name: sql, parts, bypass: this.#pinned, values: params, isUndecoded };
     let loaded: unknown;
     const stored = await this.#cache.read(query, async () => {
       loaded = await load();
@@ -159,12 +197,13 @@ export class CachedSession {
   }
 }
 
-function askOn(session: Session): Ask {
+function askOn(session: Session, onResult?: (result: Fields) => void): Ask {
   const prepare = session.prepareQuery.bind(session);
   // Drizzle 1.0 has this method, and other parameters.
   const asRaw = "arrays" in session ? ["raw", false] : [undefined, undefined, false];
   return async (sql, params = []) => {
     const result = (await prepare({ sql, params }, ...asRaw).execute()) as Fields;
+    onResult?.(result);
     return (result["rows"] ?? result) as Fields[];
   };
 }
@@ -173,32 +212,6 @@ function tableOf(table: string | object): TableUse {
   if (typeof table === "string") return { table };
   const field = (name: string) => Reflect.get(table, Symbol.for(`drizzle:${name}`));
   return { schema: field("Schema"), table: field("OriginalName") ?? field("Name") };
-}
-
-/** The result of `pg` is an object. That of postgres.js is an array with hidden properties. */
-type StoredResult = { readonly result: object; readonly hidden?: Fields };
-
-/** Leaves out the functions and connections that drivers attach. */
-function storedFormOf(result: unknown, hasMetadata: boolean): StoredResult {
-  const { command, count, columns, rowCount, oid, rows, fields } = result as Fields;
-  const described = (list: unknown) =>
-    hasMetadata ? (list as Fields[] | null)?.map(withoutFunctions) : undefined;
-  if (!Array.isArray(result)) {
-    return { result: { command, rowCount, oid, rows, fields: described(fields) } };
-  }
-  const hidden = hasMetadata ? { command, count, columns: described(columns) } : {};
-  return { result: Array.from(result), hidden };
-}
-
-function withoutFunctions(column: Fields): Fields {
-  return Object.fromEntries(Object.entries(column).filter(([, one]) => typeof one !== "function"));
-}
-
-function resultOf({ result, hidden = {} }: StoredResult): unknown {
-  for (const [name, value] of Object.entries(hidden)) {
-    Object.defineProperty(result, name, { value, writable: true });
-  }
-  return result;
 }
 
 /** Drizzle's own `$withCache` counts, too. */

@@ -3,6 +3,7 @@
 
 import type { CacheSource } from "../item-source.js";
 import { type Ask, askEach, type Batch } from "./database-session.js";
+import { parsersUsedBy, type TypeParsers } from "./decoding.js";
 import { QueryCache, writesOf } from "./query-cache.js";
 import type { QueryCacheOptions, Write } from "./query-types.js";
 import type { ValueClass } from "./result-codec.js";
@@ -70,10 +71,13 @@ export function kyselyCache(
 ): QueryCache {
   const intervals = new Intervals();
   let hasExample = false;
+  let types: TypeParsers | undefined;
   const ask: Ask = (sql, values) =>
     lend(async (connection) => {
       const run = askOn(connection);
-      if (!hasExample) intervals.learn((await run("SELECT '1 day'::interval AS v"))[0]?.["v"]);
+      const learn = async (): Promise<void> =>
+        intervals.learn((await run("SELECT '1 day'::interval AS v"))[0]?.["v"]);
+      if (!hasExample) types = await parsersUsedBy(learn);
       hasExample = true;
       return run(sql, values);
     });
@@ -87,6 +91,7 @@ export function kyselyCache(
     kind: "kysely",
     ask,
     batch,
+    decoders: () => ({ types }),
     classes: [intervals],
   });
 }

@@ -9,6 +9,7 @@ import { type CacheSource, ItemSource } from "../item-source.js";
 import { AnalysisCache } from "./analysis-cache.js";
 import { isDatabaseAway } from "./database-errors.js";
 import { type Ask, type Batch, DatabaseSession, type SessionFacts } from "./database-session.js";
+import type { Decoders } from "./decoding.js";
 import { busyReason } from "./explain-statement.js";
 import { hasUnconfirmedWrite, OwnWrites } from "./own-writes.js";
 import { allTagsOf, type Circumstances, type Plan, planOf } from "./query-plan.js";
@@ -41,6 +42,8 @@ export type QueryCacheParts = {
   /** Tells this adapter's results from those of others. */
   readonly kind: string;
   readonly ask: Ask;
+  /** Called after `ask` has returned. */
+  readonly decoders?: () => Decoders;
   /** Without it, SQL is cached only if the application names its tables. */
   readonly batch?: Batch;
   readonly classes?: readonly ValueClass[];
@@ -98,7 +101,7 @@ export class QueryCache {
     this.#kind = parts.kind;
     this.#source = new ItemSource(cache, { ...queriesSource, codec: asIs });
     this.#worker = new WorkerStatus(cache);
-    this.#session = new DatabaseSession(parts.ask);
+    this.#session = new DatabaseSession(parts.ask, parts.decoders);
     this.#codec = new ResultCodec(parts.classes ?? []);
     this.#analyses = parts.batch && new AnalysisCache(parts.ask, parts.batch);
     this.#records = statementRecords(cache);

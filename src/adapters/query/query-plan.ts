@@ -51,10 +51,12 @@ export function planOf(kind: string, query: ReadQuery, given: Circumstances): Pl
   const dependencies = dependenciesOf(facts.database, used, tagsMax - named.length);
   const tags = [...new Set([...dependencies.flatMap((one) => one.tags), ...named])];
   if (tags.length > tagsMax) return `its result has ${tags.length} tags; the limit is ${tagsMax}`;
+  // Drivers send a date in the process's time zone.
+  const decoding = query.isUndecoded && !hasDate(values) ? undefined : facts.decoding;
   let bytes: Uint8Array;
   try {
     // A caller must not get a result that another one has stored for longer, or with other tags.
-    bytes = encode([kind, facts.text, scope, versions, query.parts, ttl, grace, tags]);
+    bytes = encode([kind, facts.text, decoding, scope, versions, query.parts, ttl, grace, tags]);
   } catch (error) {
     return `its parameters cannot be serialized: ${(error as Error).message}`;
   }
@@ -179,6 +181,10 @@ class Sources {
     this.#expanded.add(name);
     return this.addAll(sources.map(useOf));
   }
+}
+
+function hasDate(value: unknown): boolean {
+  return Array.isArray(value) ? value.some(hasDate) : value instanceof Date;
 }
 
 function useOf(name: string): TableUse {

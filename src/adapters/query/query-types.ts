@@ -21,6 +21,8 @@ export type ReadQuery = {
   readonly statement?: string;
   /** With the session, all that its result depends on besides rows: text and values. */
   readonly parts: readonly unknown[];
+  /** Whether its result is PostgreSQL's text, which each caller decodes. */
+  readonly isUndecoded?: boolean;
   /** Its tables, for an ORM that does not reveal its SQL. */
   readonly reads?: readonly TableUse[];
   /** Why it is never cached, even if the application names its tables. */
