@@ -37,6 +37,7 @@ const longFiles = {
     "test/docs/{examples,guides}.test.ts",
     "test/origin/{behind,check,follow,purge,regions,restart,situations,tables}.test.ts",
     "test/adapters/{next-invalidation,query-cache,query-differential,query-writes}.test.ts",
+    "test/adapters/query-processes.test.ts",
   ],
   computing: [
     // Many seeds of a simulation. Some with killed processes are in the short run.

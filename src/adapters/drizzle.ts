@@ -24,7 +24,12 @@ type Database = {
   dialect: object;
   readonly $client?: unknown;
   $cache?: unknown;
+  /** Set by `withReplicas`, whose result shares the session of the primary. */
+  readonly $primary?: Database;
+  readonly $replicas?: readonly Database[];
 };
+
+const wrappedSessions = new WeakSet<Session>();
 
 /**
  * Creates Drizzle's `cache` option: `drizzle(pool, { cache: holdfastCache(cache) })`.
@@ -33,7 +38,7 @@ type Database = {
 export function holdfastCache(cache: CacheSource, options?: QueryCacheOptions): DrizzleOption;
 /**
  * Makes a Drizzle database object serve queries from the cache whenever that is safe, and returns
- * it: `holdfastCache(cache, drizzle(pool))`.
+ * it: `holdfastCache(cache, drizzle(pool))`. It may also be the result of `withReplicas`.
  * @throws {CacheError} INVALID_ARGUMENT unless it uses PostgreSQL with a pool. The settings and
  * transactions of a single connection cannot be tracked
  */
@@ -50,6 +55,14 @@ export function holdfastCache(
   if (!("session" in second)) return drizzleOption((db) => wrap(cache, db as Database, second));
   const db = second as Database;
   db.$cache = { invalidate: wrap(cache, db, options) };
+  if (db.$primary !== undefined && db.$replicas === undefined) {
+    const text = "this version of Drizzle hides its replicas; apply holdfastCache to each of them";
+    process.emitWarning(text, "HoldfastWarning");
+  }
+  for (const replica of db.$replicas ?? []) {
+    if (wrappedSessions.has(replica.session) || isSingle(replica.$client)) continue;
+    replica.$cache = { invalidate: wrap(cache, replica, options) };
+  }
   return db;
 }
 
@@ -64,6 +77,7 @@ function wrap(
   }
   if (isSingle($client)) throw invalid("Drizzle needs a Pool here, not a single connection");
   const wrapped = new CachedSession(cache, session, options);
+  wrappedSessions.add(session);
   if (!isPool($client)) wrapped.pin();
   return (targets) => wrapped.invalidate(targets);
 }

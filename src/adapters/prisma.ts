@@ -4,14 +4,21 @@
 import { createHash } from "node:crypto";
 import { type Cache, CacheError } from "../sdk/index.js";
 import type { CacheSource } from "./item-source.js";
+import { type Ask, askEach, type Rows } from "./query/database-session.js";
 import {
   type ComputedFields,
   isRead,
   type PrismaModels,
   PrismaTables,
 } from "./query/prisma-models.js";
-import { type Engine, PrismaTransactions } from "./query/prisma-transactions.js";
+import {
+  type Engine,
+  inTransaction,
+  PrismaTransactions,
+  type Transaction,
+} from "./query/prisma-transactions.js";
 import { QueryCache, writesOf } from "./query/query-cache.js";
+import type { Load } from "./query/query-load.js";
 import type { QueryCacheOptions, Write } from "./query/query-types.js";
 import type { ValueClass } from "./query/result-codec.js";
 import { classify, truncated } from "./query/sql-words.js";
@@ -43,7 +50,11 @@ type Client = {
 };
 type Executor = {
   _executeRequest(request: Request): Promise<unknown>;
-  readonly _engine?: Engine;
+  $queryRawUnsafe(
+    sql: string,
+    ...values: readonly unknown[]
+  ): { requestTransaction(transaction: Transaction): Promise<Rows> };
+  readonly _engine: Engine;
   readonly _extensions?: { readonly getAllComputedFields?: ComputedFields };
 };
 /** An operation on its way through the extensions. */
@@ -52,7 +63,7 @@ type Request = {
   readonly action: string;
   readonly clientMethod: string;
   readonly args: unknown;
-  readonly transaction?: { readonly kind: string; readonly id: unknown };
+  readonly transaction?: Transaction;
   readonly dataPath?: unknown;
   [cachedBy]?: { readonly client: CachedClient; hasArrived: boolean };
 };
@@ -114,7 +125,15 @@ function wrap(executor: Executor): void {
   wrapped.add(executor);
   const execute = executor._executeRequest;
   executor._executeRequest = function (request) {
-    const run = () => execute.call(this, request);
+    const run: Load<unknown> = (prelude) => {
+      if (prelude === undefined) return execute.call(this, request);
+      return inTransaction(executor._engine, async (transaction) => {
+        const ask: Ask = (sql, values = []) =>
+          executor.$queryRawUnsafe(sql, ...values).requestTransaction(transaction);
+        prelude.done(await askEach(ask, prelude.statements));
+        return execute.call(this, { ...request, transaction });
+      });
+    };
     const mark = request[cachedBy];
     if (mark === undefined) return run();
     mark.hasArrived = true;
@@ -179,7 +198,7 @@ class CachedClient {
     this.#cache.warn(reason);
   }
 
-  run(request: Request, executor: Executor, run: () => Promise<unknown>): Promise<unknown> {
+  run(request: Request, executor: Executor, run: Load<unknown>): Promise<unknown> {
     const { model, action, dataPath } = request;
     if (model === undefined) return this.#raw(request, run);
     const extensions = executor._extensions ?? {};
@@ -200,7 +219,7 @@ class CachedClient {
     return this.#cache.read({ name, statement, parts, reads: tables, bypass }, run);
   }
 
-  #raw(request: Request, run: () => Promise<unknown>): Promise<unknown> {
+  #raw(request: Request, run: Load<unknown>): Promise<unknown> {
     const { clientMethod, args, transaction } = request;
     const name = textOf(args);
     this.#cache.notice(name, transaction !== undefined);

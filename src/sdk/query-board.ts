@@ -24,6 +24,8 @@ export type FollowedTable = {
   readonly key: readonly KeyColumn[];
   /** Other columns whose values have tags, the most selective first. */
   readonly columns: readonly KeyColumn[];
+  /** Those of {@link columns} that have a unique index of their own. */
+  readonly unique?: readonly string[];
   /** With row-level security: the table's owner, if the policies do not apply to that role. */
   readonly exemptOwner?: string | null;
   /**
@@ -54,6 +56,8 @@ export type QueryBoard = {
   readonly uncached: Readonly<Record<string, FollowedTable["changes"]>>;
   /** Whether the worker also waits for replicas. */
   readonly hasReplicas: boolean;
+  /** Identifies the worker's {@link Watermark}. Older workers publish none. */
+  readonly epoch?: string;
   /** Whether the worker follows a standby, so that its heartbeat says nothing about the primary. */
   readonly followsStandby?: boolean;
   /** By {@link tableName}. A string is the reason why that table cannot be tracked. */
@@ -73,6 +77,12 @@ export type Heartbeat = {
   readonly board: string | null;
   readonly maxStalenessMs: number;
 };
+
+/**
+ * A WAL position after every commit whose invalidation has begun. A standby's result may be cached
+ * only if the standby had replayed that far.
+ */
+export type Watermark = { readonly epoch: string; readonly position: string };
 
 /** How often the heartbeat is written, and read. */
 export const heartbeatMs = 250;
@@ -102,6 +112,9 @@ export function boardKey(database: string): string {
 }
 export function positionKey(database: string): string {
   return `position of ${database}`;
+}
+export function watermarkKey(database: string): string {
+  return `watermark of ${database}`;
 }
 export function heartbeatKey(database: string): string {
   return `heartbeat of ${database}`;

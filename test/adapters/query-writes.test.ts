@@ -25,7 +25,7 @@ import { QueryScene } from "./query-scene.js";
 const isMissing = postgresPrograms() === undefined;
 if (isMissing) process.stderr.write(`skipped: writes and cached queries; ${noPostgres}\n`);
 
-const schema = `${prismaTables};
+const schema = `${prismaTables}; ALTER TABLE users REPLICA IDENTITY FULL;
   CREATE TABLE orgs (id int PRIMARY KEY, slug varchar(20) UNIQUE);
   CREATE TABLE issues (id uuid PRIMARY KEY, org int REFERENCES orgs, n int);
   CREATE FUNCTION total(orgs) RETURNS bigint STABLE LANGUAGE sql AS 'SELECT count(*) FROM issues';
@@ -159,6 +159,39 @@ describe.skipIf(isMissing)("the query cache", () => {
     expect(await readWith(lower)).toEqual([{ role: "admin" }]);
     expect(await scene.outcomes(() => readWith(lower))).toEqual(["hit"]);
     expect(await readWith((role) => role.slice(0, 1))).toEqual([{ role: "A" }]);
+  });
+
+  it("invalidates a row with its parent only when one of the two changes", async () => {
+    await scene.change(`INSERT INTO users (id, email, role) VALUES (7, 'o''7', 'USER')`);
+    const db = open();
+    const plain = newPrisma(scene.postgres.url);
+    onTestFinished(() => plain.$disconnect());
+    const prisma = plain.$extends(forPrisma.holdfastCache(scene.cache, scene.options));
+    const select = { mentor: { select: { email: true } } };
+    const join = "SELECT m.email FROM users u JOIN users m ON m.id = u.mentor_id";
+    const lateral = `SELECT m.email FROM users u LEFT JOIN LATERAL
+      (SELECT * FROM users WHERE id = u.mentor_id LIMIT 1) m ON true`;
+    const reads = [
+      () => run(db, `${join} WHERE u.id = $1`, [7]),
+      () => run(db, `${join} WHERE u.email = $1`, ["o'7"]),
+      () => run(db, `${lateral} WHERE u.id = $1 LIMIT 1`, [7]),
+      async () => await prisma.user["findUnique"]?.({ where: { id: 7 }, select }),
+    ];
+    for (const read of reads) await untilHit(read);
+    for (const [change, outcome, email] of [
+      ["email = 'a@x' WHERE id = 1", "hit", undefined],
+      ["mentor_id = 1 WHERE id = 7", "miss", "a@x"],
+      ["email = 'b@x' WHERE id = 2", "hit", "a@x"],
+      ["email = 'c@x' WHERE id = 1", "miss", "c@x"],
+      ["mentor_id = 2 WHERE id = 7", "miss", "b@x"],
+      ["email = 'd@x' WHERE id = 1", "hit", "b@x"],
+    ]) {
+      await run(db, `UPDATE users SET ${change}`);
+      for (const read of reads) {
+        expect(await scene.outcomes(read), `${read} after ${change}`).toEqual([outcome]);
+        expect(/\w@x/.exec(JSON.stringify(await read()))?.[0]).toBe(email);
+      }
+    }
   });
 
   it("keeps the properties of a result of postgres.js", async () => {

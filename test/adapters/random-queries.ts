@@ -88,6 +88,11 @@ export class RandomSql {
         UNION ALL SELECT ${this.#number()}) a JOIN ${from("b")} ON a.id = ${column("b")}`,
       () => `SELECT (SELECT sum(b.n + 1) FROM ${from("b")} WHERE ${column("b")} = a.x)
         FROM (SELECT ${this.#number()}::int AS x UNION ALL SELECT ${this.#number()}) a`,
+      () => `${pair} ${from("a")} ${join()} ${from("b")} ON b.id = ${column("a")}
+        WHERE a.id = ${this.#number()}`,
+      () => `${pair} ${from("a")} ${join()} ${from("c")} ON c.id = a.ref_id
+        ${join()} ${from("b")} ON b.id = c.org_id ${this.#random.pick(["WHERE", "AND"])}
+        a.id IN (${this.#number()}, 5)`,
       () => `WITH x AS ${not()} MATERIALIZED (SELECT * FROM ${from("c")})
         ${pair} x a JOIN x b ON ${on("a", "b")} WHERE ${where("a")}`,
     ];

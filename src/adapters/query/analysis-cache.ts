@@ -3,10 +3,12 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import type { QueryBoard } from "../../sdk/query-board.js";
-import type { Ask, Batch, SessionFacts } from "./database-session.js";
+import type { Ask, Batch, Rows, SessionFacts } from "./database-session.js";
 import { busyReason } from "./explain-statement.js";
+import { behindReason, hasReplayed, replayQuery } from "./query-load.js";
 import { type Analysis, analyze } from "./statement-analysis.js";
 import { TextMap } from "./text-map.js";
+import type { WorkerStatus } from "./worker-status.js";
 
 type Entry = {
   schemaVersion?: string;
@@ -19,15 +21,15 @@ type Entry = {
 /** A token bucket: an application that inlines its values may never repeat a statement. */
 const burst = 200;
 const perSecond = 5;
-const retryMs = 5000;
-/** The mean delay after another session held the advisory lock. */
-const busyRetryMs = 100;
 /** An analysis on a dead connection must not hold up its callers, or the queue. */
 const timeoutMs = 10_000;
 
 export class AnalysisCache {
   readonly #ask: Ask;
   readonly #batch: Batch;
+  readonly #worker: WorkerStatus;
+  /** A position at which a standby has the schema of this version. */
+  #schema: { readonly version: string; readonly at: bigint } | undefined;
   readonly #entries = new TextMap<Entry>(() => ({}));
   #tokens = burst;
   #refilledAt = 0;
@@ -35,7 +37,8 @@ export class AnalysisCache {
   #queue: Promise<unknown> = Promise.resolve();
   #queued = 0;
 
-  constructor(ask: Ask, batch: Batch) {
+  constructor(ask: Ask, batch: Batch, worker: WorkerStatus) {
+    this.#worker = worker;
     this.#ask = ask;
     this.#batch = batch;
   }
@@ -56,12 +59,11 @@ export class AnalysisCache {
     const isFirst = this.#queued++ === 0;
     const pending: Promise<Analysis | string> = this.#queue.then(async () => {
       const late = delay(timeoutMs, "its analysis timed out", { ref: false });
-      const result = await Promise.race([this.#analyze(sql, board), late]);
+      const result = await Promise.race([this.#analyze(sql, facts, board), late]);
       this.#queued--;
       if (result === busyReason) this.#tokens++;
       if (entry.pending !== pending) return result;
-      const waitMs = result === busyReason ? busyRetryMs * (0.5 + Math.random()) : retryMs;
-      if (typeof result === "string") entry.retryAt = performance.now() + waitMs;
+      if (typeof result === "string") entry.retryAt = performance.now() + retryMsAfter(result);
       entry.result = result;
       return result;
     });
@@ -75,14 +77,33 @@ export class AnalysisCache {
     return entry.result;
   }
 
-  async #analyze(sql: string, board: QueryBoard): Promise<Analysis | string> {
+  async #analyze(sql: string, facts: SessionFacts, board: QueryBoard): Promise<Analysis | string> {
     try {
       if (await this.#isTransactionOpen()) return "a connection of the pool is in a transaction";
+      const { epoch } = board;
+      if (facts.isReplica && epoch !== undefined) return await this.#onStandby(sql, board, epoch);
       return await analyze(sql, board, { ask: this.#ask, batch: this.#batch });
     } catch (error) {
       // Drizzle wraps the driver's error in one that quotes the whole query.
       return `its analysis failed: ${(error as Error).cause ?? error}`;
     }
+  }
+
+  /** An analysis of an earlier schema would be kept as one of the present schema. */
+  async #onStandby(sql: string, board: QueryBoard, epoch: string): Promise<Analysis | string> {
+    const version = `${epoch} ${board.schemaVersion}`;
+    const known = this.#schema?.version === version ? this.#schema.at : undefined;
+    const at = known ?? (await this.#worker.watermark(epoch));
+    if (at === undefined) return behindReason;
+    this.#schema = { version, at };
+    let replayed: Rows | undefined;
+    const batch: Batch = async (statements) => {
+      const results = await this.#batch([replayQuery, ...statements]);
+      replayed = results[0];
+      return results.slice(1);
+    };
+    const analysis = await analyze(sql, board, { ask: this.#ask, batch });
+    return hasReplayed(replayed, at) ? analysis : behindReason;
   }
 
   /** Test harnesses may wrap a pool in one transaction, which the analysis must not end. */
@@ -100,4 +121,10 @@ export class AnalysisCache {
     this.#tokens--;
     return true;
   }
+}
+
+function retryMsAfter(reason: string): number {
+  // The jitter keeps processes from meeting at the advisory lock again.
+  if (reason === busyReason) return 50 + 100 * Math.random();
+  return reason === behindReason ? 500 : 5000;
 }

@@ -15,6 +15,7 @@ import {
 } from "./drizzle-results.js";
 import { type NeonClient, neonBatch } from "./neon-batch.js";
 import { QueryCache, withOptions, writesOf } from "./query-cache.js";
+import type { Load, Prelude } from "./query-load.js";
 import type { QueryCacheOptions, TableUse, Write } from "./query-types.js";
 import { classify } from "./sql-words.js";
 
@@ -22,7 +23,9 @@ type Run = () => Promise<unknown>;
 type Fields = Readonly<Record<string | symbol, unknown>>;
 type Text = { readonly sql: string; readonly params: readonly unknown[] };
 type Prepared = PgConfigs & {
-  execute(): Promise<unknown>;
+  execute(values?: object, authToken?: unknown): Promise<unknown>;
+  readonly authToken?: unknown;
+  logger?: { logQuery(): void };
   /** Drizzle 0.44 and 0.45. */
   cache?: unknown;
   queryWithCache?(text: string, params: readonly unknown[], run: Run): Promise<unknown>;
@@ -45,7 +48,7 @@ type Execution = Text & {
   /** Distinguishes the results that the driver can return for the same SQL. */
   readonly form: string;
   readonly isUndecoded: boolean;
-  readonly load: Run;
+  readonly load: Load<unknown>;
 };
 /** What `$withCache` was called with. */
 type OwnConfig = {
@@ -106,16 +109,40 @@ export class CachedSession {
   #decoders(): Decoders {
     // The options of postgres.js.
     const { options = {} } = (this.#session.client ?? {}) as { readonly options?: Fields };
-    const { parsers = {}, serializers = {}, transform } = options;
-    // It adds the same function for every array type that exists when it connects.
-    const scalars = Object.entries(parsers as Fields).filter(([, one]) => !Object(one).array);
-    const others = scalars.map(([oid, parse]) => [oid, parse, (serializers as Fields)[oid]]);
-    return { types: this.#types, others: [others, transform] };
+    const { parsers, types, transform, infer } = options;
+    if (parsers === undefined) return { types: this.#types };
+    const getTypeParser: TypeParsers["getTypeParser"] = (oid) => Object(parsers)[oid];
+    return { types: { getTypeParser }, others: [types, transform, infer] };
   }
 
   async #batch(statements: readonly Statement[]): Promise<Rows[]> {
     if (this.#neon) return (await neonBatch(this.#neon, statements)).map(({ rows }) => rows);
     return this.#transact((tx) => askEach(this.#askIn(tx), statements)) as Promise<Rows[]>;
+  }
+
+  /**
+   * Runs a query after a prelude, and returns the driver's result.
+   * @param more the other arguments with which Drizzle prepared it
+   */
+  async #after(
+    { statements, done }: Prelude,
+    { sql, params, form, isUndecoded }: Omit<Execution, "load">,
+    more: readonly unknown[],
+  ): Promise<unknown> {
+    if (this.#neon) {
+      const results = await neonBatch(this.#neon, [...statements, [sql, params, form !== "raw"]]);
+      done(results.slice(0, -1).map(({ rows }) => rows));
+      return results.at(-1);
+    }
+    let result: unknown;
+    const work: Work = async (tx) => {
+      done(await askEach(this.#askIn(tx), statements));
+      const prepared = tx.session.prepareQuery({ sql, params }, ...more);
+      if (isUndecoded) skipDecoding(prepared);
+      result = await (prepared.executor?.(params) ?? driverResultOf(prepared));
+    };
+    await this.#transact(work, { isolationLevel: "read committed" });
+    return result;
   }
 
   #askIn({ session }: Transaction): Ask {
@@ -125,12 +152,17 @@ export class CachedSession {
 
   #intercept(prepared: Prepared, { sql }: Text, more: readonly unknown[]): Prepared {
     const { executor, queryWithCache } = prepared;
+    const hasToken = this.#neon && watchToken(prepared);
     if (executor !== undefined) {
       const [mode, , mapper] = more;
       const form = mode === "raw" ? mode : `${mode} ${mapper !== undefined}`;
       prepared.executor = (params) => {
-        const load = () => executor.call(prepared, params);
-        return this.#run({ sql, params: params ?? [], form, isUndecoded: false, load });
+        const query = { sql, params: params ?? [], form, isUndecoded: false };
+        const load: Load<unknown> = (prelude) =>
+          prelude && !this.#neon
+            ? this.#after(prelude, query, more)
+            : executor.call(prepared, params);
+        return this.#run({ load, ...query });
       };
     } else if (queryWithCache !== undefined) {
       const [fields, , , mapper, , own] = more;
@@ -142,9 +174,10 @@ export class CachedSession {
       prepared.queryWithCache = async (text, params, run) => {
         // Without a cache, Drizzle's method only wraps errors.
         const wrapped = (work: Run) => queryWithCache.call(prepared, text, params, work);
-        const load = () => wrapped(run);
-        const query = { sql: text, params, form, isUndecoded: types !== undefined, load };
-        const result = await withOwn(own as OwnConfig, () => this.#run(query));
+        const query = { sql: text, params, form, isUndecoded: types !== undefined };
+        const load: Load<unknown> = (prelude) =>
+          prelude && !hasToken?.() ? this.#after(prelude, query, more) : wrapped(run);
+        const result = await withOwn(own as OwnConfig, () => this.#run({ load, ...query }));
         return types === undefined ? result : wrapped(async () => decodeRows(result, types));
       };
     } else this.#cache.warn("this version of Drizzle is not supported; use 0.44 to 1.0");
@@ -154,7 +187,7 @@ export class CachedSession {
   #run(query: Execution): Promise<unknown> {
     this.#cache.notice(query.sql, false);
     this.#cache.noticePooled(query.sql);
-    const run = classify(query.sql).isQuestion ? () => this.#read(query) : query.load;
+    const run = classify(query.sql).isQuestion ? () => this.#read(query) : () => query.load();
     const writes = writesOf(query.sql);
     if (writes.length === 0) return run();
     if (this.#pinned === undefined) return this.#cache.write(writes, run);
@@ -166,8 +199,8 @@ export class CachedSession {
     const parts = [sql, params, form, isUndecoded];
     const query = { name: sql, parts, bypass: this.#pinned, values: params, isUndecoded };
     let loaded: unknown;
-    const stored = await this.#cache.read(query, async () => {
-      loaded = await load();
+    const stored = await this.#cache.read(query, async (prelude) => {
+      loaded = await load(prelude);
       return storedFormOf(loaded, form === "raw");
     });
     return loaded ?? resultOf(stored);
@@ -206,6 +239,32 @@ function askOn(session: Session, onResult?: (result: Fields) => void): Ask {
     onResult?.(result);
     return (result["rows"] ?? result) as Fields[];
   };
+}
+
+/** Executes a query of Drizzle 0.x that has been logged already, without mapping its rows. */
+function driverResultOf(prepared: Prepared): Promise<unknown> {
+  const run = prepared.queryWithCache?.bind(prepared);
+  prepared.cache = undefined;
+  prepared.logger = { logQuery: () => undefined };
+  return new Promise((resolve, reject) => {
+    prepared.queryWithCache = async (...args) => {
+      resolve(await run?.(...args));
+      // An empty result in the form of every driver.
+      return Object.assign([], { rows: [] });
+    };
+    prepared.execute().catch(reject);
+  });
+}
+
+/** Tracks whether a query has a token from Neon's `$withAuth`, which a batch would lack. */
+function watchToken(prepared: Prepared): () => boolean {
+  const execute = prepared.execute.bind(prepared);
+  let hasToken = false;
+  prepared.execute = (values, token) => {
+    hasToken ||= (token ?? prepared.authToken) !== undefined;
+    return execute(values, token);
+  };
+  return () => hasToken;
 }
 
 function tableOf(table: string | object): TableUse {

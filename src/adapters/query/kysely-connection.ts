@@ -5,6 +5,7 @@ import type { CacheSource } from "../item-source.js";
 import { type Ask, askEach, type Batch } from "./database-session.js";
 import { parsersUsedBy, type TypeParsers } from "./decoding.js";
 import { QueryCache, writesOf } from "./query-cache.js";
+import type { Load, Prelude } from "./query-load.js";
 import type { QueryCacheOptions, Write } from "./query-types.js";
 import type { ValueClass } from "./result-codec.js";
 import { beginsTransaction, classify, endsWithCommit } from "./sql-words.js";
@@ -63,6 +64,27 @@ export function askOn(connection: Connection): Ask {
   };
 }
 
+async function inTransaction<Result>(
+  connection: Connection,
+  work: (ask: Ask) => Promise<Result>,
+): Promise<Result> {
+  const ask = askOn(connection);
+  await ask("BEGIN ISOLATION LEVEL READ COMMITTED");
+  // On a broken connection, the work's own error says more.
+  return work(ask).finally(() => ask("ROLLBACK").catch(() => undefined));
+}
+
+function after(
+  { statements, done }: Prelude,
+  connection: Connection,
+  execute: (connection: Connection) => Promise<Rows>,
+): Promise<Rows> {
+  return inTransaction(connection, async (ask) => {
+    done(await askEach(ask, statements));
+    return execute(connection);
+  });
+}
+
 /** The cache of one pool. */
 export function kyselyCache(
   cache: CacheSource,
@@ -82,11 +104,7 @@ export function kyselyCache(
       return run(sql, values);
     });
   const batch: Batch = (statements) =>
-    lend(async (connection) => {
-      const run = askOn(connection);
-      await run("BEGIN");
-      return askEach(run, statements).finally(() => run("ROLLBACK"));
-    });
+    lend((connection) => inTransaction(connection, (ask) => askEach(ask, statements)));
   return new QueryCache(cache, options, {
     kind: "kysely",
     ask,
@@ -266,9 +284,11 @@ export class CachedConnection implements Connection {
     execute: (real: Connection) => Promise<Rows>,
   ): Promise<Rows> {
     let isAwaited = true;
-    // A background refresh may run after this connection has been released.
-    const load = async () =>
-      (await (isAwaited ? this.#real().then(execute) : this.#lend(execute))).rows;
+    const load: Load<unknown[]> = async (prelude) => {
+      const run = (real: Connection) => (prelude ? after(prelude, real, execute) : execute(real));
+      // A background refresh may run after this connection has been released.
+      return (await (isAwaited ? this.#real().then(run) : this.#lend(run))).rows;
+    };
     try {
       const query = { name: sql, parts: [sql, parameters], values: parameters };
       return { rows: await this.#queries.read(query, load) };

@@ -3,6 +3,7 @@
 // fully parenthesized form; one that is not recognized restricts nothing.
 
 import type { KeyKind } from "../../sdk/query-board.js";
+import type { Join } from "./query-types.js";
 
 /** A node of `EXPLAIN (VERBOSE, FORMAT JSON)`. */
 export type PlanNode = {
@@ -62,6 +63,7 @@ export class PlanFilters {
   readonly #scans = new Map<string, PlanNode>();
   readonly #merged: ReadonlySet<PlanNode>;
   readonly #filters = new Map<PlanNode, Filters>();
+  readonly #joins = new Map<PlanNode, Join<PlanNode>[]>();
 
   constructor(root: PlanNode, types: PlanTypes) {
     const nodes = nodesOf(root);
@@ -70,21 +72,32 @@ export class PlanFilters {
     for (const node of nodes) if (node["Relation Name"]) this.#scans.set(`${node.Alias}`, node);
     // Each pass may carry a restriction across one more join.
     while (nodes.filter((node) => this.#apply(node)).length > 0);
+    for (const node of nodes) this.#addJoins(node);
   }
 
   of(scan: PlanNode): Filters | undefined {
     return this.#filters.get(scan);
   }
 
+  joinsOf(scan: PlanNode): readonly Join<PlanNode>[] {
+    return this.#joins.get(scan) ?? [];
+  }
+
+  #addJoins(node: PlanNode): void {
+    const { targets, conditions } = conditionsOf(node);
+    for (const sides of conditions.flatMap(equalitiesIn)) {
+      const [own, other] = sides.map((side) => this.#column(side));
+      if (!own || !other || !targets.includes(own.scan) || this.#merged.has(other.scan)) continue;
+      const join = { column: own.name, source: other.scan, sourceColumn: other.name };
+      this.#joins.set(own.scan, [...this.joinsOf(own.scan), join]);
+    }
+  }
+
   /** Returns whether the node's conditions restrict a further column. */
   #apply(node: PlanNode): boolean {
-    const isScan = node["Relation Name"] !== undefined;
-    const targets = isScan ? [node] : below(node, filteredInputs[`${node["Join Type"]}`] ?? []);
-    const conditions = isScan
-      ? [node.Filter]
-      : [node["Join Filter"], node["Hash Cond"], node["Merge Cond"]];
+    const { targets, conditions } = conditionsOf(node);
     let isNew = false;
-    for (const { column, operands } of conditions.flatMap((one) => this.#restrictions(one ?? ""))) {
+    for (const { column, operands } of conditions.flatMap((one) => this.#restrictions(one))) {
       const filters: Filters = this.#filters.get(column.scan) ?? new Map();
       if (!targets.includes(column.scan) || filters.has(column.name)) continue;
       this.#filters.set(column.scan, filters.set(column.name, operands));
@@ -149,6 +162,24 @@ export class PlanFilters {
     const element = isArray ? type.replace(/\[\]$/, "") : type;
     return kindsByType[element] === kind ? [{ index, isArray }] : undefined;
   }
+}
+
+/** The conditions of a node, and the scans whose rows matter only if they satisfy them. */
+function conditionsOf(node: PlanNode): { targets: PlanNode[]; conditions: string[] } {
+  const isScan = node["Relation Name"] !== undefined;
+  const targets = isScan ? [node] : below(node, filteredInputs[`${node["Join Type"]}`] ?? []);
+  const conditions = isScan
+    ? [node.Filter]
+    : [node["Join Filter"], node["Hash Cond"], node["Merge Cond"]];
+  return { targets, conditions: conditions.filter((one) => one !== undefined) };
+}
+
+/** The pairs of expressions that are equal whenever the condition is true, in both orders. */
+function equalitiesIn(condition: string): string[][] {
+  const inner = /^\((.*)\)$/s.exec(condition)?.[1] ?? "";
+  const [all, sides] = [split(inner, " AND "), split(inner, " = ")];
+  if (all.length > 1) return all.flatMap(equalitiesIn);
+  return sides.length === 2 ? [sides, sides.toReversed()] : [];
 }
 
 /** The nodes in these inputs to which a condition of `node` could be moved. */

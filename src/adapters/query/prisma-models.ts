@@ -26,7 +26,7 @@ export type ComputedFields = (
 
 /** By column, the only values that the rows can have. */
 type Only = TableUse["only"];
-type Rows = { readonly model: string; readonly only: Only };
+type Rows = { readonly model: string; readonly use: TableUse };
 /** The pairs of fields that a relation joins: the model's own, and those of the other model. */
 type Link = readonly (readonly [own: string, other: string])[];
 
@@ -86,8 +86,9 @@ export class PrismaTables {
     const only = isNarrow
       ? this.#rowsOf(model, (args as Fields | undefined)?.["where"])
       : undefined;
-    const uses: TableUse[] = [{ ...this.#tableOf(model), only }];
-    this.#see({ model, only }, args, uses, 0);
+    const use = { only, ...this.#tableOf(model) };
+    const uses: TableUse[] = [use];
+    this.#see({ model, use }, args, uses, 0);
     return uses;
   }
 
@@ -167,16 +168,22 @@ export class PrismaTables {
     const { type: model, relationName } = field;
     const link = this.#linkOf(from.model, field);
     const only = new Map<string, readonly unknown[]>();
-    for (const [own, other] of link ?? []) {
-      const values = from.only?.get(this.#columnOf(from.model, own));
-      if (values !== undefined) only.set(this.#columnOf(model, other), values);
+    const joins = (link ?? []).map(([own, other]) => ({
+      column: this.#columnOf(model, other),
+      source: from.use,
+      sourceColumn: this.#columnOf(from.model, own),
+    }));
+    for (const { column, sourceColumn } of joins) {
+      const values = from.use.only?.get(sourceColumn);
+      if (values !== undefined) only.set(column, values);
     }
-    uses.push({ ...this.#tableOf(model), only });
+    const use = { only, joins, ...this.#tableOf(model) };
+    uses.push(use);
     // A relation without a foreign key has a join table, in the schema of either model.
     for (const one of link === undefined ? [from.model, model] : []) {
       uses.push({ ...this.#tableOf(one), table: `_${relationName}`, isMaybe: true });
     }
-    return { model, only };
+    return { model, use };
   }
 
   #linkOf(model: string, field: Field): Link | undefined {

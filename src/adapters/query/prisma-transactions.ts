@@ -6,11 +6,33 @@ import type { Write } from "./query-types.js";
 
 type Identified = { readonly id?: unknown } | undefined;
 export type Engine = {
-  transaction(action: string, headers: unknown, target: Identified): Promise<Identified>;
+  transaction(
+    action: string,
+    headers: unknown,
+    target: Identified | typeof forReading,
+  ): Promise<Identified>;
 };
 
 /** Nested transactions have the id of the outermost one. */
 type Open = { depth: number; cache?: QueryCache; readonly writes: Write[] };
+
+/** A query outside a transaction has no time limit, so these must not cut it short. */
+const forReading = { isolationLevel: "ReadCommitted", maxWait: 60_000, timeout: 86_400_000 };
+
+export type Transaction = { readonly kind: string; readonly id?: unknown };
+
+/** Runs reads in an interactive transaction that the client's extensions do not see. */
+export async function inTransaction<Result>(
+  engine: Engine,
+  work: (transaction: Transaction) => Promise<Result>,
+): Promise<Result> {
+  const started = await engine.transaction("start", {}, forReading);
+  try {
+    return await work({ kind: "itx", ...started });
+  } finally {
+    await engine.transaction("rollback", {}, started).catch(() => undefined);
+  }
+}
 
 const byEngine = new WeakMap<Engine, PrismaTransactions>();
 
@@ -21,7 +43,9 @@ export class PrismaTransactions {
     const transaction = engine.transaction.bind(engine);
     engine.transaction = (action, headers, target) => {
       const run = () => transaction(action, headers, target);
-      return action === "start" ? this.#start(run) : this.#end(action, target?.id, run);
+      return action === "start"
+        ? this.#start(run)
+        : this.#end(action, (target as Identified)?.id, run);
     };
   }
 

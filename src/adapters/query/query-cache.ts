@@ -2,8 +2,9 @@
 // when that is safe, and otherwise from the database. ORM adapters intercept and run the queries.
 
 import { AsyncLocalStorage } from "node:async_hooks";
-import { CacheError, type NamespaceClient } from "../../sdk/index.js";
+import { CacheError, type Loader, type NamespaceClient } from "../../sdk/index.js";
 import { durationOf } from "../../sdk/item-fields.js";
+import { DeclinedLoad } from "../../sdk/load/declined-load.js";
 import { pausedReason, type QueryBoard, readersKey } from "../../sdk/query-board.js";
 import { type CacheSource, ItemSource } from "../item-source.js";
 import { AnalysisCache } from "./analysis-cache.js";
@@ -12,6 +13,7 @@ import { type Ask, type Batch, DatabaseSession, type SessionFacts } from "./data
 import type { Decoders } from "./decoding.js";
 import { busyReason } from "./explain-statement.js";
 import { hasUnconfirmedWrite, OwnWrites } from "./own-writes.js";
+import { behindReason, type Load, type Loaded, loadQuery } from "./query-load.js";
 import { allTagsOf, type Circumstances, type Plan, planOf } from "./query-plan.js";
 import type {
   Explained,
@@ -52,7 +54,7 @@ export type QueryCacheParts = {
 /** One execution of a query. */
 type Read<Result = unknown> = {
   readonly query: ReadQuery;
-  readonly load: () => Promise<Result>;
+  readonly load: Load<Result>;
   readonly options: QueryOptions;
   readonly record: StatementRecord;
   readonly begunAt: number;
@@ -83,6 +85,7 @@ export class QueryCache {
   readonly #options: QueryCacheOptions;
   readonly #writeWaitMs: number;
   readonly #kind: string;
+  readonly #ask: Ask;
   readonly #source: ItemSource<Uint8Array>;
   readonly #session: DatabaseSession;
   readonly #worker: WorkerStatus;
@@ -99,18 +102,19 @@ export class QueryCache {
     this.#options = options;
     this.#writeWaitMs = writeWaitMsOf(options) ?? defaultWriteWaitMs;
     this.#kind = parts.kind;
+    this.#ask = parts.ask;
     this.#source = new ItemSource(cache, { ...queriesSource, codec: asIs });
     this.#worker = new WorkerStatus(cache);
     this.#session = new DatabaseSession(parts.ask, parts.decoders);
     this.#codec = new ResultCodec(parts.classes ?? []);
-    this.#analyses = parts.batch && new AnalysisCache(parts.ask, parts.batch);
+    this.#analyses = parts.batch && new AnalysisCache(parts.ask, parts.batch, this.#worker);
     this.#records = statementRecords(cache);
     const invalidate = (tags: readonly string[]) => this.#invalidateTags(tags);
     this.#writes = new OwnWrites({ ask: parts.ask, worker: this.#worker, invalidate });
   }
 
   /** The result of a query: from the cache, or of `load`, which asks the database. */
-  async read<Result>(query: ReadQuery, load: () => Promise<Result>): Promise<Result> {
+  async read<Result>(query: ReadQuery, load: Load<Result>): Promise<Result> {
     const own = chosen.getStore();
     const options = own === undefined ? this.#options : { ...this.#options, ...own };
     const record = this.#records.get(query.statement ?? query.name);
@@ -217,7 +221,7 @@ export class QueryCache {
     const { schemaVersion } = this.#worker.board;
     const pending = this.#analysisOf(read.query, facts, this.#worker.board);
     const analysis = pending instanceof Promise ? await pending : pending;
-    if (analysis === busyReason) return analysis;
+    if (analysis === busyReason || analysis === behindReason) return analysis;
     if (typeof analysis === "string") return this.warn(analysis);
     if (pending instanceof Promise) await this.#worker.refresh(facts.database);
     // The heartbeat vouches only for the latest board.
@@ -255,14 +259,22 @@ export class QueryCache {
 
   async #cached<Result>(read: Read<Result>, plan: Plan): Promise<Result> {
     const { query, load, record } = read;
-    let own: Promise<Result> | undefined;
+    let own: Promise<Loaded<Result>> | undefined;
     let loadMs = 0;
-    const loader = async (): Promise<Uint8Array> => {
+    let { tags } = plan;
+    let reason: string | undefined;
+    const loader: Loader<Uint8Array> = async ({ setTags }) => {
       const startedAt = performance.now();
-      own = load();
-      const result = await own;
+      own = loadQuery(load, plan, { ask: this.#ask, worker: this.#worker });
+      const loaded = await own;
       loadMs = performance.now() - startedAt;
-      return this.#codec.encode(result);
+      if (loaded.tags === undefined) {
+        reason = behindReason;
+        throw new DeclinedLoad(reason);
+      }
+      tags = loaded.tags;
+      setTags(tags);
+      return this.#codec.encode(loaded.result);
     };
     let stored: Uint8Array | undefined;
     try {
@@ -275,12 +287,12 @@ export class QueryCache {
     }
     if (own === undefined && stored !== undefined) return this.#hit(read, plan, stored);
     // Another caller's error is not passed on: that caller may have cancelled its query.
-    const result = own ?? load();
+    const result = own?.then((loaded) => loaded.result) ?? load();
     const isAway = await result.then(() => false, isDatabaseAway);
     // What was stored has expired, and is within its grace.
     if (isAway && stored !== undefined) return this.#hit(read, plan, stored, unreachable);
     record.miss(plan.key, loadMs, performance.now());
-    this.#explain(read, { outcome: "miss", reason: undefined, tags: plan.tags });
+    this.#explain(read, { outcome: "miss", reason, tags });
     return result;
   }
 
@@ -301,10 +313,10 @@ export class QueryCache {
 
   #getOrLoad(
     { options: { ttl, grace } }: Read,
-    { key, tags }: Plan,
-    loader: () => Promise<Uint8Array>,
+    { key }: Plan,
+    loader: Loader<Uint8Array>,
   ): Promise<Uint8Array | undefined> | undefined {
-    const options = { ttl, grace, tags, hardTimeout: loadMsMax, waitOnce: true };
+    const options = { ttl, grace, hardTimeout: loadMsMax, waitOnce: true };
     return this.#items?.getOrLoad(key, loader, options);
   }
 

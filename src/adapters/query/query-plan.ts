@@ -9,6 +9,7 @@ import {
   tableWideTags,
 } from "../../sdk/query-board.js";
 import type { SessionFacts } from "./database-session.js";
+import { ParentLookup } from "./parent-lookup.js";
 import type { QueryOptions, ReadQuery, TableUse } from "./query-types.js";
 import { dependenciesOf, tagsMax, type UsedTable } from "./result-tags.js";
 import { changingOf, isMoment, truncated } from "./sql-words.js";
@@ -22,6 +23,10 @@ export type Plan = {
   /** One of them whose changes the worker skips at present, so that the cache cannot be used. */
   readonly paused: string | undefined;
   readonly invalidatedBy: readonly string[];
+  /** On a standby: the worker whose watermark a load must have reached. */
+  readonly standbyEpoch: string | undefined;
+  /** Completes the tags of a load, if they depend on foreign keys. */
+  readonly parents: ParentLookup | undefined;
 };
 
 export type Circumstances = {
@@ -48,8 +53,17 @@ export function planOf(kind: string, query: ReadQuery, given: Circumstances): Pl
   // It may be a health check.
   if (tables.length === 0 && options.tables === undefined) return "it reads no table";
   const { ttl, grace, tags: named = [] } = options;
-  const dependencies = dependenciesOf(facts.database, used, tagsMax - named.length);
-  const tags = [...new Set([...dependencies.flatMap((one) => one.tags), ...named])];
+  const tagged = (all: readonly UsedTable[]) => {
+    const dependencies = dependenciesOf(facts.database, all, tagsMax - named.length);
+    const tags = [...new Set([...dependencies.flatMap((one) => one.tags), ...named])];
+    return { dependencies, tags };
+  };
+  const parents = ParentLookup.of(
+    used,
+    (use) => sources.readable(use),
+    (all) => tagged(all).tags,
+  );
+  const { dependencies, tags } = tagged(parents?.withKeys(() => []) ?? used);
   if (tags.length > tagsMax) return `its result has ${tags.length} tags; the limit is ${tagsMax}`;
   // Drivers send a date in the process's time zone.
   const decoding = query.isUndecoded && !hasDate(values) ? undefined : facts.decoding;
@@ -65,6 +79,8 @@ export function planOf(kind: string, query: ReadQuery, given: Circumstances): Pl
     tags,
     tables,
     paused: paused[0],
+    standbyEpoch: facts.isReplica ? given.board.epoch : undefined,
+    parents,
     invalidatedBy: dependencies.map(({ description }) => description),
   };
 }
@@ -82,7 +98,8 @@ export function allTagsOf(
 /** Why a query cannot be cached, whatever its tables are. */
 function obstacleOf(values: readonly unknown[], given: Circumstances): string | undefined {
   const { facts, board, analysis, options, scope } = given;
-  if (facts.isReplica && !board.hasReplicas) {
+  // An older worker has no watermark, and invalidates again for the replicas that it lists.
+  if (facts.isReplica && board.epoch === undefined && !board.hasReplicas) {
     return "it runs on a database replica, but the origin worker's configuration lists none";
   }
   if (!facts.isReplica && board.followsStandby) {
@@ -131,6 +148,16 @@ class Sources {
     return undefined;
   }
 
+  /** The table, if a separate statement sees the same rows of it as the query does. */
+  readable(use: TableUse): UsedTable | undefined {
+    const { facts, board, analysis } = this.#given;
+    const name = nameOf(use, facts, board) ?? "";
+    const table = board.tables[name];
+    // A view reads with its owner's privileges.
+    if (typeof table !== "object" || analysis.views.length > 0) return undefined;
+    return table.guards === undefined || this.#isExempt(table) ? { name, table } : undefined;
+  }
+
   #add(use: TableUse): string | undefined {
     const { facts, board, options, scope } = this.#given;
     const name = nameOf(use, facts, board);
@@ -138,7 +165,8 @@ class Sources {
     if (name === undefined || table === undefined) {
       return use.isMaybe ? undefined : `no origin worker tracks the table ${use.table}`;
     }
-    if (typeof table === "object") return this.#addTable({ name, table, only: use.only });
+    if (typeof table === "object")
+      return this.#addTable({ name, table, only: use.only, joins: use.joins });
     if (table === pausedReason) {
       this.paused.push(name);
       return undefined;
@@ -149,13 +177,13 @@ class Sources {
     return obstacleInCalls(view.calls, scope, name) ?? this.#expand(name, view.reads);
   }
 
-  #addTable({ name, table, only }: UsedTable): string | undefined {
+  #addTable({ name, table, only, joins }: UsedTable): string | undefined {
     const { options, scope } = this.#given;
     const { guards, calls = [] } = table;
     const isOpen = guards === undefined || this.#isExempt(table);
     this.versions.push(`${name} ${table.version}`);
     // A policy may look at other rows.
-    this.used.push({ name, table, only: isOpen ? only : undefined });
+    this.used.push(isOpen ? { name, table, only, joins } : { name, table });
     if (isOpen) return undefined;
     if (scope === undefined) {
       return `${name} has row-level security; set the option scope, for example to the tenant`;

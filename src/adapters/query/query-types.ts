@@ -11,6 +11,14 @@ export type TableUse = {
   readonly isMaybe?: boolean | undefined;
   /** The only values that its rows may have in these columns, if the query says so. */
   readonly only?: ReadonlyMap<string, readonly unknown[]> | undefined;
+  readonly joins?: readonly Join<TableUse>[] | undefined;
+};
+
+/** Only rows matter whose `column` equals `sourceColumn` in a selected row of `source`. */
+export type Join<Source> = {
+  readonly column: string;
+  readonly source: Source;
+  readonly sourceColumn: string;
 };
 
 /** A query that changes nothing. */
@@ -91,9 +99,9 @@ export type Explained = {
   readonly query: string;
   /** `database` means that the query bypassed the cache; `reason` says why. */
   readonly outcome: "hit" | "miss" | "database";
-  /** Why the cache was bypassed, or why a possibly stale result was served. */
+  /** Why the cache was bypassed, a result was not stored, or a possibly stale one was served. */
   readonly reason: string | undefined;
-  /** The tags that invalidate the result. */
+  /** The tags that invalidate the result. Those of joined parent rows are known only on a miss. */
   readonly tags: readonly string[];
   /** The query's latency in milliseconds. */
   readonly durationMs: number;

@@ -14,7 +14,7 @@ import {
 } from "../../sdk/query-board.js";
 import type { TableUse } from "./query-types.js";
 
-export type UsedTable = Pick<TableUse, "only"> & {
+export type UsedTable = Pick<TableUse, "only" | "joins"> & {
   readonly name: string;
   readonly table: FollowedTable;
 };
@@ -84,7 +84,7 @@ function ifShort(
 }
 
 /** The values that the selected rows can have in these columns; undefined = any, or too many. */
-function combinationsOf(
+export function combinationsOf(
   columns: readonly KeyColumn[],
   only: TableUse["only"],
 ): string[][] | undefined {

@@ -6,14 +6,18 @@ import { type QueryBoard, tableName } from "../../sdk/query-board.js";
 import { type Ask, type Batch, firstUserOid } from "./database-session.js";
 import { type Explanation, explain } from "./explain-statement.js";
 import { type Filters, nodesOf, PlanFilters, type PlanNode } from "./plan-filters.js";
-import type { TableUse } from "./query-types.js";
+import type { Join, TableUse } from "./query-types.js";
 import { callsIn, changingIn, isSafeCall, namesIn } from "./sql-words.js";
 
 type Scan = {
   readonly schema: string;
   readonly table: string;
   readonly filters?: Filters | undefined;
+  readonly joins?: readonly Join<Scan>[];
 };
+
+/** How many joins are followed from a row that is selected by key. */
+const joinsMax = 3;
 
 export type Analysis = {
   readonly scans: readonly Scan[];
@@ -83,7 +87,7 @@ export async function analyze(
 
 /** The tables and rows that the statement reads with these parameters. */
 export function readsOf({ scans }: Analysis, values: readonly unknown[]): TableUse[] {
-  return scans.map(({ schema, table, filters = [] }) => {
+  const bind = ({ schema, table, filters = new Map(), joins }: Scan): TableUse => {
     const only = new Map<string, readonly unknown[]>();
     for (const [column, operands] of filters) {
       const bound = operands.flatMap((operand): unknown[] => {
@@ -95,8 +99,10 @@ export function readsOf({ scans }: Analysis, values: readonly unknown[]): TableU
       });
       only.set(column, bound);
     }
-    return { schema, table, only };
-  });
+    const joined = joins?.map((join) => ({ ...join, source: bind(join.source) }));
+    return { schema, table, only, joins: joined };
+  };
+  return scans.map(bind);
 }
 
 function expressionsOf(node: PlanNode): string[] {
@@ -162,12 +168,15 @@ function scansOf(explanation: Explanation, calls: readonly string[], board: Quer
     const isTracked = typeof board.tables[name] === "object";
     return (isTracked ? undefined : byName.get(name)?.root) ?? { schema, table };
   };
-  const scans = nodes.map((node): Scan => {
-    return {
-      ...trackedAs(`${node.Schema}`, `${node["Relation Name"]}`),
-      filters: filters.of(node),
-    };
-  });
+  const scanOf = (node: PlanNode, path: readonly PlanNode[]): Scan => {
+    const joins = (path.length > joinsMax ? [] : filters.joinsOf(node))
+      .filter(({ source }) => !path.includes(source))
+      .map((join) => ({ ...join, source: scanOf(join.source, [...path, join.source]) }))
+      .filter(({ source }) => source.filters !== undefined || source.joins?.length);
+    const table = trackedAs(`${node.Schema}`, `${node["Relation Name"]}`);
+    return { ...table, filters: filters.of(node), joins };
+  };
+  const scans = nodes.map((node) => scanOf(node, [node]));
   // The planner may have removed a table because of a constraint that can be dropped later.
   for (const relation of relations.filter(({ view }) => view === null)) {
     const { schema, table } = trackedAs(relation.schema, relation.table);
@@ -175,8 +184,8 @@ function scansOf(explanation: Explanation, calls: readonly string[], board: Quer
     if (!isScanned) scans.push({ schema, table });
   }
   // Partitions repeat their table, and the order must not depend on the planner's choices.
-  const distinct = new Map(
-    scans.map((one) => [JSON.stringify([one.schema, one.table, ...(one.filters ?? [])]), one]),
-  );
+  const textOf = (scan: Scan): string =>
+    JSON.stringify(scan, (_name, value) => (value instanceof Map ? [...value] : value));
+  const distinct = new Map(scans.map((one) => [textOf(one), one]));
   return [...distinct.keys()].sort().flatMap((key) => distinct.get(key) ?? []);
 }

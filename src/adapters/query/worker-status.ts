@@ -11,6 +11,8 @@ import {
   positionKey,
   type QueryBoard,
   queriesName,
+  type Watermark,
+  watermarkKey,
 } from "../../sdk/query-board.js";
 import { accessWarner } from "../access-errors.js";
 import { type CacheSource, ItemSource } from "../item-source.js";
@@ -90,6 +92,13 @@ export class WorkerStatus {
   progress(): Promise<Progress> {
     this.#progress ??= this.#readProgress(positionKey(this.#database));
     return this.#progress;
+  }
+
+  /** The present watermark of the worker with this epoch; undefined if unknown. */
+  async watermark(epoch: string): Promise<bigint | undefined> {
+    const item = await this.#get(watermarkKey(this.#database)).catch(() => undefined);
+    const watermark = item as Watermark | undefined;
+    return watermark?.epoch === epoch ? positionOf(watermark.position) : undefined;
   }
 
   /** Keeps a key alive that shows the worker what applications need. */

@@ -209,7 +209,8 @@ class LogStream {
       snapshot: () => database.snapshot(),
       replicas: replicas.length,
       replayed: (replica) => this.#replayedBy(replica),
-      invalidate: queries === undefined ? invalidate : (batch, end) => queries.send(batch, end),
+      invalidate:
+        queries === undefined ? invalidate : (batch, end) => queries.send(batch, feed.barrier, end),
       countItems,
       confirm: (position) => this.#confirm(position),
       ping: () => this.#tell(undefined, true),
@@ -244,7 +245,10 @@ class LogStream {
         const positions = await Promise.all(replicas.map((_one, at) => this.#replayedBy(at)));
         return positions.every((one) => one !== undefined && one >= position);
       },
-      clear: (doubtful) => clear(doubtful, signal),
+      clear: async (doubtful) => {
+        await this.#parts.queries?.raiseWatermark();
+        await clear(doubtful, signal);
+      },
       queried: (table) => this.#parts.queries?.board.tagsOf(table) ?? [],
       onFollowing: (gap) => onFollowing(feed, gap),
       onSettled: (present) => void this.#parts.queries?.board.following(present),

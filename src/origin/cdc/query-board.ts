@@ -69,7 +69,7 @@ export function tableOfFeedNamespace(namespace: string): string | undefined {
 export class QueryBoard {
   readonly #parts: QueryBoardParts;
   /** Part of all cache keys: an earlier worker may have paused tables or tagged other columns. */
-  readonly #epoch = randomUUID();
+  readonly epoch: string = randomUUID();
   /** By table. No column is removed, since cached results may still have its tags. */
   readonly #columns = new Map<string, TaggedColumn[]>();
   #feed: ChangeFeed | undefined;
@@ -190,19 +190,20 @@ export class QueryBoard {
     const hasReplicas = isStandby || settings.replicas.length > 0;
     const standby = isStandby ? { followsStandby: true } : {};
     const fields = { schemaVersion, hasReplicas, ...standby, tables, uncached, views, writers };
-    return { id: hashOf(fields), ...fields };
+    return { id: hashOf([this.epoch, fields]), epoch: this.epoch, ...fields };
   }
 
   #entryOf(relation: Relation, picture: SchemaSnapshot, feed: ChangeFeed): FollowedTable | string {
-    const { name, changes, security } = relation;
+    const { name, changes, security, unique } = relation;
     const { unread } = this.#parts;
     if (unread.stateOf(name) !== "active") return pausedReason;
     const { oid, columns, key, shape, labels } = picture;
     return {
-      version: hashOf([this.#epoch, unread.generationOf(name), oid, columns, key, shape, labels]),
+      version: hashOf([this.epoch, unread.generationOf(name), oid, columns, key, shape, labels]),
       key: keyOf(picture),
       columns: relation.columns.filter(([column]) => this.#tag(name, column, feed)),
       changes,
+      ...(unique.length > 0 && { unique }),
       ...security,
     };
   }

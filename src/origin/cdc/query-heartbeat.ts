@@ -26,6 +26,8 @@ export type QueryHeartbeatParts = {
   /** undefined while a schema change is being handled. */
   readonly board: () => QueryBoard | undefined;
   readonly invalidated: () => LogPosition;
+  /** Awaited before readers may use a board with other contents. */
+  readonly onNewBoard?: () => Promise<void>;
   readonly createNamespace: () => Promise<unknown>;
   /** Called after each attempt; with undefined if it succeeded. */
   readonly onError: (error: unknown) => void;
@@ -36,7 +38,7 @@ export type QueryHeartbeatParts = {
 export const boardTtlMs = 3000;
 const boardRenewalMs = 1500;
 /** Readers of a standby see only what it has replayed, however far the primary is ahead. */
-const visibleEndQuery = `SELECT pg_is_in_recovery() AS "isStandby", CASE WHEN pg_is_in_recovery()
+export const visibleEndQuery = `SELECT pg_is_in_recovery() AS "isStandby", CASE WHEN pg_is_in_recovery()
   THEN pg_last_wal_replay_lsn()::text ELSE (${walEndQuery}) END AS at`;
 const pollMs = 10;
 const flushAfterMs = 50;
@@ -111,6 +113,7 @@ export class QueryHeartbeat {
     const key = boardKey(databaseId);
     const options = { ttl: `${Math.max(boardTtlMs, this.#parts.maxStalenessMs)}ms`, signal };
     const write = () => items.set(key, board, { ...options, ...exactTtl });
+    const isNew = board.id !== this.#publishedId;
     this.#publishedId = undefined;
     try {
       await write();
@@ -119,6 +122,7 @@ export class QueryHeartbeat {
       await createNamespace();
       await write();
     }
+    if (isNew) await this.#parts.onNewBoard?.();
     this.#publishedId = board.id;
     this.#renewAt = performance.now() + boardRenewalMs;
   }

@@ -3,7 +3,7 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import type { ChangeFeed } from "../../changes/change-feed.js";
-import { type LogPosition, positionText } from "../../changes/log-position.js";
+import { type LogPosition, logPosition, positionText } from "../../changes/log-position.js";
 import { Targets } from "../../changes/targets.js";
 import type { CacheClient } from "../../sdk/cache-client.js";
 import { json } from "../../sdk/codec.js";
@@ -14,13 +14,15 @@ import {
   queriesName,
   readersKey,
   tableWideTags,
+  watermarkKey,
   writersKey,
 } from "../../sdk/query-board.js";
 import { type Database, databaseTrouble } from "../database.js";
 import type { OriginSettings } from "../origin-options.js";
 import { NearConfirmation } from "./near-confirmation.js";
 import { QueryBoard, tableOfFeedNamespace } from "./query-board.js";
-import { boardTtlMs, QueryHeartbeat } from "./query-heartbeat.js";
+import { boardTtlMs, QueryHeartbeat, visibleEndQuery } from "./query-heartbeat.js";
+import { QueryWatermark } from "./query-watermark.js";
 import { UnreadTables } from "./unread-tables.js";
 
 export type QueryInvalidatorParts = {
@@ -45,6 +47,7 @@ export class QueryInvalidator implements Disposable {
   readonly #items: NamespaceClient<unknown>;
   readonly #unread: UnreadTables;
   readonly #near: NearConfirmation;
+  readonly #watermark: QueryWatermark;
   readonly #end = new AbortController();
   /** Up to here, the in-sync replicas have applied all invalidations. */
   #invalidated: LogPosition = 0n;
@@ -68,6 +71,14 @@ export class QueryInvalidator implements Disposable {
     // A heartbeat's TTL starts when it arrives, which may take as long again.
     this.#unread = new UnreadTables(Math.max(boardTtlMs, 2 * settings.maxStalenessMs));
     this.board = new QueryBoard({ ...parts, databaseId: id, unread: this.#unread });
+    const key = watermarkKey(id);
+    const remove = (): Promise<void> => {
+      const targets = new Targets();
+      targets.addKey(queriesName, key);
+      return parts.invalidate(targets, signal);
+    };
+    const { epoch } = this.board;
+    this.#watermark = new QueryWatermark({ items: this.#items, key, epoch, remove, signal });
     this.#near = new NearConfirmation({
       invalidate: (tags, timeoutMs) =>
         this.#items.invalidateTags(tags, { wait: "all", local: true, timeoutMs, signal }),
@@ -88,8 +99,9 @@ export class QueryInvalidator implements Disposable {
   /**
    * Sends a batch of the feed. Changes to paused tables are dropped only here, once they are
    * visible, so a result that is loaded after the pause includes them.
+   * @param end a position after all its commits
    */
-  async send(batch: Targets, signal: AbortSignal): Promise<void> {
+  async send(batch: Targets, end: LogPosition, signal: AbortSignal): Promise<void> {
     const [mapped, tags] = [new Targets(), [] as string[]];
     for (const [namespace, targets] of batch.entries()) {
       const table = tableOfFeedNamespace(namespace);
@@ -98,7 +110,16 @@ export class QueryInvalidator implements Disposable {
         tags.push(...(targets.isWhole ? tableWideTags(this.#id, table) : targets.tags));
       }
     }
-    await Promise.all([this.#parts.invalidate(mapped, signal), this.#sendTags(tags, signal)]);
+    await Promise.all([this.#parts.invalidate(mapped, signal), this.#sendTags(tags, end, signal)]);
+  }
+
+  /**
+   * Raises the watermark to the end of the WAL, for what no batch covers: schema changes, changes
+   * to paused tables, and those before this worker started.
+   */
+  async raiseWatermark(): Promise<void> {
+    const [row] = await this.#parts.database.rows<{ at: string }>(visibleEndQuery);
+    await this.#watermark.raise(logPosition(`${row?.at}`));
   }
 
   /** Call whenever the feed may have advanced. Only the worker that holds the slot has one. */
@@ -123,6 +144,8 @@ export class QueryInvalidator implements Disposable {
       maxStalenessMs: settings.maxStalenessMs,
       board: () => this.board.current(),
       invalidated: () => this.#invalidated,
+      // The namespace may not have existed before.
+      onNewBoard: () => this.raiseWatermark().then(() => this.#watermark.renew()),
       createNamespace: () => client.admin.createNamespace(queriesName, {}),
       onError: (error) => {
         const reason = `query caching is unavailable: ${databaseTrouble(error)}`;
@@ -132,8 +155,9 @@ export class QueryInvalidator implements Disposable {
     }).run();
   }
 
-  async #sendTags(tags: readonly string[], signal: AbortSignal): Promise<void> {
+  async #sendTags(tags: readonly string[], end: LogPosition, signal: AbortSignal): Promise<void> {
     if (tags.length === 0) return;
+    await this.#watermark.raise(end);
     const targets = new Targets();
     await this.#near.send(tags, () => {
       for (const tag of tags) targets.addTag(queriesName, tag);
@@ -157,6 +181,7 @@ export class QueryInvalidator implements Disposable {
     // The last update may have failed or been evicted, with no change after it.
     this.#published = 0n;
     void this.#publishPosition();
+    this.#watermark.renew().catch(() => undefined);
     const tables = this.#unread.candidates();
     const keys = [writersKey(this.#id), ...tables.map((table) => readersKey(this.#id, table))];
     const [writers, ...readers] = await this.#items.getMany(keys, { signal });

@@ -12,6 +12,7 @@ import type { Database } from "../database.js";
 
 export type Relation = Pick<FollowedTable, "columns" | "changes"> & {
   readonly name: string;
+  readonly unique: readonly string[];
   readonly security: Pick<FollowedTable, "guards" | "calls" | "exemptOwner">;
   /** undefined = it is no view. */
   readonly view: ViewParts | undefined;
@@ -25,7 +26,7 @@ type RelationRow = {
   readonly isPart: boolean;
   readonly isSecured: boolean;
   readonly exemptOwner: string | null;
-  readonly columns: readonly KeyColumn[];
+  readonly columns: readonly (readonly [...KeyColumn, isUnique: boolean | null])[];
   /** Other tables that its policies look at, and whether they call functions of one's own. */
   readonly guards: readonly string[];
   readonly isGuardedByCalls: boolean;
@@ -50,7 +51,7 @@ const taggedColumnsMax = 8;
  * The columns of table `c` by which queries probably select: those that lead an index, belong to a
  * unique index or foreign key, or are named like one. A single-column primary key has row tags.
  */
-export const taggedColumnsSql = `SELECT attname::text AS name, ${keyKindSql} AS kind
+export const taggedColumnsSql = `SELECT attname::text AS name, ${keyKindSql} AS kind, "unique"
   FROM pg_attribute CROSS JOIN LATERAL (SELECT count(*) > 0 AS indexed,
       bool_or(indisunique AND indnkeyatts = 1) AS "unique",
       bool_or(indisprimary AND indnkeyatts = 1) AS "primary"
@@ -89,7 +90,8 @@ const relations = String.raw`
   SELECT concat(nspname, '.', c.relname) AS name, c.relkind AS kind, c.relispartition AS "isPart",
     c.relrowsecurity AS "isSecured",
     CASE WHEN NOT c.relforcerowsecurity THEN pg_get_userbyid(c.relowner) END AS "exemptOwner",
-    to_json(ARRAY(SELECT json_build_array(name, kind) FROM (${taggedColumnsSql}) t)) AS columns,
+    to_json(ARRAY(SELECT json_build_array(name, kind, "unique") FROM (${taggedColumnsSql}) t))
+      AS columns,
     ARRAY(SELECT DISTINCT concat(s.nspname, '.', t.relname) FROM policy p
       JOIN pg_class t ON p.refclassid = 'pg_class'::regclass AND t.oid = refobjid
       JOIN pg_namespace s ON s.oid = t.relnamespace
@@ -140,7 +142,8 @@ export async function relationsOf(database: Database): Promise<readonly Relation
       trouble,
       view,
       changes: changesOf(name, byName),
-      columns: row.columns,
+      columns: row.columns.map(([column, type]): KeyColumn => [column, type]),
+      unique: row.columns.flatMap(([column, , isUnique]) => (isUnique ? column : [])),
       security,
     };
   });

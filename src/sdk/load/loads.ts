@@ -10,6 +10,7 @@ import { type Key, listOf, ownKey, slotOfKey } from "../item-fields.js";
 import { nextTick } from "../next-tick.js";
 import { isChangeable } from "../stored-form.js";
 import { busyError, Claims } from "./claims.js";
+import { isDeclined } from "./declined-load.js";
 import type { Fallback } from "./fallback.js";
 import { Flight } from "./flight.js";
 import { HeldValues } from "./held-values.js";
@@ -375,7 +376,8 @@ export class Loads<Value> {
       };
       loaded = await this.#asLoader([key], () => runLoader(loader, parts));
     } catch (error) {
-      this.#calls.failed(key, claim);
+      if (isDeclined(error)) this.#calls.giveBack(key, claim);
+      else this.#calls.failed(key, claim);
       throw error;
     }
     const { callers } = flight;

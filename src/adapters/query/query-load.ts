@@ -1,0 +1,63 @@
+// Runs a query after a cache miss, and decides whether and with which tags its result is cached.
+// On a standby the order is essential: load lease, watermark, replay position, query
+// (test/origin/watermark-model.test.ts).
+
+import { isDatabaseAway } from "./database-errors.js";
+import type { Ask, Rows, Statement } from "./database-session.js";
+import type { Plan } from "./query-plan.js";
+import { positionOf, type WorkerStatus } from "./worker-status.js";
+
+/** Statements to run before a query, and the receiver of their results. */
+export type Prelude = {
+  readonly statements: readonly Statement[];
+  readonly done: (results: readonly Rows[]) => void;
+};
+
+/**
+ * Runs a query on the database. A prelude shares a transaction with it, so that even a pooler uses
+ * one server. That must be READ COMMITTED, or the query's snapshot would precede the prelude.
+ */
+export type Load<Result> = (prelude?: Prelude) => Promise<Result>;
+
+export type Loaded<Result> = {
+  readonly result: Result;
+  /** undefined = the result is only for its own caller. */
+  readonly tags: readonly string[] | undefined;
+};
+
+export const behindReason = "its database replica may be behind the origin worker";
+export const replayQuery: Statement = [
+  "SELECT pg_last_wal_replay_lsn()::text AS at WHERE pg_is_in_recovery()",
+];
+
+/** @param rows the result of {@link replayQuery} */
+export function hasReplayed(rows: Rows | undefined, watermark: bigint): boolean {
+  const at = rows?.[0]?.["at"];
+  return typeof at === "string" && positionOf(at) >= watermark;
+}
+
+/** Call it with the load lease. */
+export async function loadQuery<Result>(
+  load: Load<Result>,
+  { tags, standbyEpoch, parents }: Plan,
+  { ask, worker }: { readonly ask: Ask; readonly worker: Pick<WorkerStatus, "watermark"> },
+): Promise<Loaded<Result>> {
+  const lookup = parents?.statement();
+  if (standbyEpoch === undefined) {
+    const keys = lookup && (await ask(...lookup).catch(() => undefined));
+    return { result: await load(), tags: parents?.tagsOf(keys) ?? tags };
+  }
+  const watermark = await worker.watermark(standbyEpoch);
+  if (watermark === undefined) return { result: await load(), tags: undefined };
+  const results: Rows[] = [];
+  try {
+    const statements = lookup ? [replayQuery, lookup] : [replayQuery];
+    const result = await load({ statements, done: (all) => results.push(...all) });
+    if (!hasReplayed(results[0], watermark)) return { result, tags: undefined };
+    return { result, tags: parents?.tagsOf(results[1]) ?? tags };
+  } catch (error) {
+    if (results.length > 0 || isDatabaseAway(error)) throw error;
+    // The query must not fail because a server withholds its position.
+    return { result: await load(), tags: undefined };
+  }
+}
