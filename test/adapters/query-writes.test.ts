@@ -250,6 +250,20 @@ describe.skipIf(isMissing)("the query cache", () => {
     }
   });
 
+  it("has invalidated a write that a new worker confirms", async () => {
+    const db = open();
+    const read = () => run(db, 'SELECT title FROM "Post" WHERE author_id = 3');
+    await untilHit(read);
+    const before = await scene.board();
+    await scene.leave();
+    const written = run(db, `UPDATE "Post" SET title = 'takeover' WHERE id = 3`);
+    const [rows] = await Promise.all([written.then(read), scene.follow()]);
+    expect(rows).toEqual([{ title: "takeover" }]);
+    await eventually(async () =>
+      expect(((await scene.board()) ?? before)?.id).not.toBe(before?.id),
+    );
+  });
+
   it("reads its own migration", async () => {
     const db = open();
     const read = () => run(db, "SELECT coins FROM users WHERE id = 3");

@@ -1,12 +1,16 @@
 // The worker's decisions for query caching: which tables it pauses, when near caches count as up to
 // date, and when it publishes a heartbeat.
+
 import { expect, it, onTestFinished, vi } from "vitest";
 import { Random } from "../../src/base/random.js";
+import { logPosition } from "../../src/changes/log-position.js";
 import { CacheError } from "../../src/model/cache-error.js";
 import { NearConfirmation } from "../../src/origin/cdc/near-confirmation.js";
 import { QueryHeartbeat, type QueryHeartbeatParts } from "../../src/origin/cdc/query-heartbeat.js";
+import { QueryWatermark } from "../../src/origin/cdc/query-watermark.js";
 import { UnreadTables } from "../../src/origin/cdc/unread-tables.js";
-import { type Heartbeat, heartbeatKey } from "../../src/sdk/query-board.js";
+import type { SetOptions } from "../../src/sdk/index.js";
+import { type Heartbeat, heartbeatKey, type Watermark } from "../../src/sdk/query-board.js";
 import { eventually } from "../eventually.js";
 
 it("never skips a change while a reader may use results from before it", () => {
@@ -31,6 +35,39 @@ it("never skips a change while a reader may use results from before it", () => {
     tables.review(new Set(hasReaders ? [] : tables.candidates()), now);
   }
   expect(last.generation).toBeGreaterThan(20);
+});
+
+it("never shows a lower watermark, even after evictions and late writes", async () => {
+  const random = new Random(1);
+  const store: { item?: { value: Partial<Watermark>; version: number } | undefined } = {};
+  const late: (() => unknown)[] = [];
+  let [version, visible] = [0, 0];
+  const set = async (_key: unknown, value: unknown, { ifVersion }: SetOptions = {}) => {
+    const apply = () => {
+      const stored = ifVersion === undefined || ifVersion === store.item?.version;
+      if (stored) store.item = { value: value as Watermark, version: ++version };
+      return { stored, version, achieved: 1 };
+    };
+    if (random.chance(0.8)) return apply();
+    late.push(apply);
+    throw new CacheError("DEADLINE_EXCEEDED", "timed out");
+  };
+  const remove = async () => {
+    store.item = undefined;
+  };
+  const { signal } = new AbortController();
+  const watermark = new QueryWatermark({ items: { set }, key: "k", epoch: "e", remove, signal });
+  for (let position = 1n; position < 1000n; position++) {
+    if (random.chance(0.5)) void watermark.renew();
+    await watermark.raise(position);
+    if (random.chance(0.1)) await remove();
+    if (random.chance(0.3)) late.shift()?.();
+    const shown = store.item?.value.position;
+    if (shown === undefined) continue;
+    expect(logPosition(shown)).toBe(position);
+    visible++;
+  }
+  expect(visible).toBeGreaterThan(400);
 });
 
 function nearCaches(fenced: readonly string[]) {

@@ -27,7 +27,7 @@ export type QueryHeartbeatParts = {
   readonly board: () => QueryBoard | undefined;
   readonly invalidated: () => LogPosition;
   /** Awaited before readers may use a board with other contents. */
-  readonly onNewBoard?: () => Promise<void>;
+  readonly onNewBoard?: (board: QueryBoard) => Promise<void>;
   readonly createNamespace: () => Promise<unknown>;
   /** Called after each attempt; with undefined if it succeeded. */
   readonly onError: (error: unknown) => void;
@@ -122,7 +122,7 @@ export class QueryHeartbeat {
       await createNamespace();
       await write();
     }
-    if (isNew) await this.#parts.onNewBoard?.();
+    if (isNew) await this.#parts.onNewBoard?.(board);
     this.#publishedId = board.id;
     this.#renewAt = performance.now() + boardRenewalMs;
   }

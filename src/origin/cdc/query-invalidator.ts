@@ -9,7 +9,9 @@ import type { CacheClient } from "../../sdk/cache-client.js";
 import { json } from "../../sdk/codec.js";
 import type { NamespaceClient } from "../../sdk/namespace-client.js";
 import {
+  type QueryBoard as Board,
   databaseIdQuery,
+  heartbeatKey,
   positionKey,
   queriesName,
   readersKey,
@@ -57,6 +59,7 @@ export class QueryInvalidator implements Disposable {
   #publishedAt = 0;
   #timer: NodeJS.Timeout | undefined;
   #isStarted = false;
+  #hasTakenOver = false;
   #isPublishing = false;
   /** Until then, a writer may be waiting whose hint no review has seen yet. */
   #urgentUntil = 0;
@@ -126,7 +129,7 @@ export class QueryInvalidator implements Disposable {
   advanced(feed: ChangeFeed): void {
     if (!this.#isStarted) this.#start();
     this.#invalidated = feed.invalidated;
-    this.#near.invalidated(feed.invalidated);
+    if (this.#hasTakenOver) this.#near.invalidated(feed.invalidated);
   }
 
   [Symbol.dispose](): void {
@@ -144,8 +147,7 @@ export class QueryInvalidator implements Disposable {
       maxStalenessMs: settings.maxStalenessMs,
       board: () => this.board.current(),
       invalidated: () => this.#invalidated,
-      // The namespace may not have existed before.
-      onNewBoard: () => this.raiseWatermark().then(() => this.#watermark.renew()),
+      onNewBoard: (board) => this.#prepareFor(board),
       createNamespace: () => client.admin.createNamespace(queriesName, {}),
       onError: (error) => {
         const reason = `query caching is unavailable: ${databaseTrouble(error)}`;
@@ -153,6 +155,24 @@ export class QueryInvalidator implements Disposable {
       },
       signal: this.#end.signal,
     }).run();
+  }
+
+  async #prepareFor({ tables }: Board): Promise<void> {
+    const { signal } = this.#end;
+    await this.raiseWatermark();
+    // The namespace may not have existed before.
+    await this.#watermark.renew();
+    if (this.#hasTakenOver) return;
+    // Readers may still use the last worker's results, and changes had no column tags until the
+    // board was built. So writers get no position before those results are gone.
+    const options = { readMode: "linearizable", signal } as const;
+    if ((await this.#items.get(heartbeatKey(this.#id), options)) !== undefined) {
+      const tracked = Object.keys(tables).filter((name) => typeof tables[name] === "object");
+      const tags = tracked.flatMap((table) => tableWideTags(this.#id, table));
+      await this.#sendTags(tags, this.#invalidated, signal);
+    }
+    this.#hasTakenOver = true;
+    this.#near.invalidated(this.#invalidated);
   }
 
   async #sendTags(tags: readonly string[], end: LogPosition, signal: AbortSignal): Promise<void> {
