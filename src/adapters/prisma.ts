@@ -19,7 +19,7 @@ import {
 } from "./query/prisma-transactions.js";
 import { QueryCache, writesOf } from "./query/query-cache.js";
 import type { Load } from "./query/query-load.js";
-import type { QueryCacheOptions, Write } from "./query/query-types.js";
+import type { QueryCacheOptions, ReadQuery, Write } from "./query/query-types.js";
 import type { ValueClass } from "./query/result-codec.js";
 import { classify, truncated } from "./query/sql-words.js";
 
@@ -209,7 +209,7 @@ class CachedClient {
       const names = tables.map(({ table }) => truncated(table));
       return this.#write(request, [{ tables: names, calls: [] }], run);
     }
-    if (request.transaction !== undefined) return run();
+    if (request.transaction !== undefined) return this.#direct({ name: model, reads: tables }, run);
     const needs = this.#needs.get(extensions) ?? hashOf(this.#tables.needsOf(computedOf));
     this.#needs.set(extensions, needs);
     const parts = [model, action, args, dataPath, this.#client._globalOmit, needs];
@@ -224,11 +224,19 @@ class CachedClient {
     const name = textOf(args);
     this.#cache.notice(name, transaction !== undefined);
     const isQuery = clientMethod.startsWith("$queryRaw") && classify(name).isQuestion;
-    if (transaction !== undefined || !isQuery) return this.#write(request, writesOf(name), run);
+    if (transaction !== undefined || !isQuery) {
+      return this.#write(request, writesOf(name), () => this.#direct({ name }, run));
+    }
     // A template is an object of a class, which has no bytes.
     const values = Array.isArray(args) ? args.slice(1) : (args as { values?: unknown[] }).values;
     const read = () => this.#cache.read({ name, parts: [name, values], values }, run);
     return this.#cache.write(writesOf(name), read);
+  }
+
+  async #direct(query: Pick<ReadQuery, "name" | "reads">, run: Load<unknown>): Promise<unknown> {
+    const result = await run();
+    this.#cache.readDirectly(query);
+    return result;
   }
 
   #write(

@@ -7,11 +7,25 @@ const away = new RegExp(`^(?:${socketCodes}|${postgresCodes}|${clientCodes})`);
 const texts = /connection (?:terminated|timeout|closed|refused)|can't reach database/i;
 const depthMax = 5;
 
+const refused = /^(?:ECONNREFUSED|ENOTFOUND|EAI_AGAIN|57P03|P1001|P2024|CONNECT_TIMEOUT)/;
+/** Anchored, because other messages quote a statement's values. */
+const refusedTexts =
+  /^(?:connect E|Connection terminated due to connection timeout|timeout exceeded when trying)/;
+
 export function isDatabaseAway(error: unknown): boolean {
+  return matches(error, away, texts);
+}
+
+/** Whether no connection was established, so that the statement had no effect. */
+export function wasNeverSent(error: unknown): boolean {
+  return matches(error, refused, refusedTexts);
+}
+
+function matches(error: unknown, codes: RegExp, messages: RegExp): boolean {
   let cause = error;
   for (let depth = 0; depth < depthMax && typeof cause === "object" && cause !== null; depth++) {
     const { code, message } = cause as { readonly code?: unknown; readonly message?: unknown };
-    if (away.test(`${code}`) || texts.test(`${message}`)) return true;
+    if (codes.test(`${code}`) || messages.test(`${message}`)) return true;
     cause = (cause as { readonly cause?: unknown }).cause;
   }
   return false;

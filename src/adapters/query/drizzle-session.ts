@@ -92,7 +92,9 @@ export class CachedSession {
     session.batch = async (queries) => {
       const texts = queries.map((query) => query._prepare().getQuery().sql);
       for (const text of texts) this.#cache.notice(text, true);
-      return this.#cache.write(texts.flatMap(writesOf), () => batch(queries));
+      const results = await this.#cache.write(texts.flatMap(writesOf), () => batch(queries));
+      for (const name of texts) this.#cache.readDirectly({ name });
+      return results;
     };
   }
 
@@ -222,6 +224,7 @@ export class CachedSession {
         session.prepareQuery = (query, ...more) => {
           writes.push(...writesOf(query.sql));
           this.#cache.notice(query.sql, true);
+          this.#cache.readDirectly({ name: query.sql });
           return prepare(query, ...more);
         };
       }

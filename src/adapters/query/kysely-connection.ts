@@ -2,6 +2,7 @@
 // it needs one.
 
 import type { CacheSource } from "../item-source.js";
+import { wasNeverSent } from "./database-errors.js";
 import { type Ask, askEach, type Batch } from "./database-session.js";
 import { parsersUsedBy, type TypeParsers } from "./decoding.js";
 import { QueryCache, writesOf } from "./query-cache.js";
@@ -51,6 +52,8 @@ class Intervals implements ValueClass {
 
 /** The cache's own queries, which are not tracked. */
 const internalQueries = new WeakSet<Compiled>();
+/** Queries that are passing through the cache, which itself tracks whether they bypass it. */
+const cacheableQueries = new WeakSet<Compiled>();
 
 export function askOn(connection: Connection): Ask {
   return async (sql, parameters = []) => {
@@ -115,7 +118,10 @@ export function kyselyCache(
 }
 
 /** Observes the statements of a pool. */
-export type Listener = Pick<QueryCache, "notice" | "committed" | "mayHaveCommitted">;
+export type Listener = Pick<
+  QueryCache,
+  "notice" | "readDirectly" | "committed" | "mayHaveCommitted"
+>;
 
 /** What the statements on one connection have done. Writes count once their transaction ends. */
 export class Statements {
@@ -130,14 +136,16 @@ export class Statements {
     this.#committed = committed;
   }
 
-  run(query: Compiled, run: () => Promise<Rows>): Promise<Rows> {
+  async run(query: Compiled, run: () => Promise<Rows>): Promise<Rows> {
     if (internalQueries.has(query)) return run();
     const { sql } = query;
     this.#listener.notice(sql, this.isInTransaction);
     this.#writes.push(...writesOf(sql));
     if (beginsTransaction(sql)) this.isInTransaction = true;
     if (/^\s*rollback\s*;?\s*$/i.test(sql)) this.undone();
-    return !this.isInTransaction || endsWithCommit(sql) ? this.commit(run) : run();
+    const result = await (!this.isInTransaction || endsWithCommit(sql) ? this.commit(run) : run());
+    if (!cacheableQueries.has(query)) this.#listener.readDirectly({ name: sql });
+    return result;
   }
 
   /** Runs what commits the writes so far. */
@@ -148,7 +156,7 @@ export class Statements {
     return run().then(
       (result) => this.#committed(writes).then(() => result),
       (error: unknown) => {
-        this.#listener.mayHaveCommitted(writes);
+        if (!wasNeverSent(error)) this.#listener.mayHaveCommitted(writes);
         throw error;
       },
     );
@@ -243,9 +251,10 @@ export class CachedConnection implements Connection {
     };
     this.#onlyStatement = wasPinned ? undefined : query.sql;
     const mayBeCached = !wasPinned && classify(query.sql).isQuestion;
-    return this.statements.run(query, () =>
-      mayBeCached ? this.#read(query, execute) : this.#real().then(execute),
-    );
+    if (!mayBeCached) return this.statements.run(query, () => this.#real().then(execute));
+    cacheableQueries.add(query);
+    const result = this.statements.run(query, () => this.#read(query, execute));
+    return result.finally(() => cacheableQueries.delete(query));
   }
 
   async *streamQuery(query: Compiled, ...more: unknown[]): AsyncIterableIterator<Rows> {

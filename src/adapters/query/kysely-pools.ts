@@ -5,6 +5,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import type { CacheSource } from "../item-source.js";
 import { type Ask, CalledFunctions } from "./database-session.js";
+import { noteAccess } from "./direct-access.js";
 import {
   askOn,
   CachedConnection,
@@ -98,6 +99,11 @@ class Pool implements Listener {
   mayHaveCommitted(writes: readonly Write[]): void {
     this.#hasWritten = true;
     this.#queries?.mayHaveCommitted(writes);
+  }
+
+  readDirectly(query: { readonly name: string }): void {
+    if (this.#queries !== undefined) this.#queries.readDirectly(query);
+    else noteAccess(undefined, classify(query.name).names);
   }
 
   notice(statement: string, isInTransaction: boolean): void {

@@ -11,6 +11,7 @@ import {
   writersKey,
 } from "../../sdk/query-board.js";
 import type { Ask } from "./database-session.js";
+import { bareName, noteAccess } from "./direct-access.js";
 import type { Write } from "./query-types.js";
 import { positionOf, type WorkerStatus } from "./worker-status.js";
 import { cachedTablesOf, isEffective, redefinedTablesOf } from "./write-effects.js";
@@ -32,6 +33,9 @@ type Commit = {
   /** Lets the write return; undefined once it has. */
   release: (() => void) | undefined;
 };
+
+/** `absent` means that no heartbeat from before the commit is valid any more. */
+type Outcome = "invalidated" | "absent" | "unknown";
 
 const commitEndQuery = `${walEndQuery}, pg_current_wal_flush_lsn()::text AS flushed`;
 /** How far a near cache may lag by default. */
@@ -84,9 +88,14 @@ export class OwnWrites {
   }
 
   async #settle(commit: Commit): Promise<void> {
-    const isConfirmed = await this.#confirm(commit).catch(() => false);
+    const outcome = await this.#confirm(commit).catch((): Outcome => "unknown");
+    const { board } = this.#parts.worker;
+    if (outcome !== "invalidated" && commit.writes.some((write) => isEffective(write, board))) {
+      const tables = board && cachedTablesOf(commit.writes, board);
+      noteAccess(commit.database, tables?.map(bareName));
+    }
     commit.release?.();
-    if (!isConfirmed && commit.database !== undefined) {
+    if (outcome === "unknown" && commit.database !== undefined) {
       await delay(Math.max(1, this.#remainingMs(commit)), undefined, { ref: false });
     }
     unconfirmed.delete(commit);
@@ -97,7 +106,7 @@ export class OwnWrites {
     return at + 2 * this.#parts.worker.maxStalenessMs + nearLagMs - performance.now();
   }
 
-  async #confirm(commit: Commit): Promise<boolean> {
+  async #confirm(commit: Commit): Promise<Outcome> {
     const { worker, invalidate } = this.#parts;
     const { writes } = commit;
     this.database ??= Object.values((await commit.ask(databaseIdQuery))[0] ?? {}).join();
@@ -105,28 +114,28 @@ export class OwnWrites {
     commit.database = database;
     await worker.refresh(database);
     const { board } = worker;
-    if (!writes.some((write) => isEffective(write, board))) return true;
+    if (!writes.some((write) => isEffective(write, board))) return "invalidated";
     if (board !== undefined && worker.isCurrent) commit.tables = cachedTablesOf(writes, board);
-    if (commit.tables?.length === 0) return true;
+    if (commit.tables?.length === 0) return "invalidated";
     const redefined = board === undefined ? [] : redefinedTablesOf(writes, board);
     const tags = redefined.flatMap((table) => tableWideTags(database, table));
     if (tags.length > 0) await invalidate(tags);
     return this.#awaitWorker(commit, database);
   }
 
-  async #awaitWorker(commit: Commit, database: string): Promise<boolean> {
+  async #awaitWorker(commit: Commit, database: string): Promise<Outcome> {
     const { worker } = this.#parts;
     let end: bigint | undefined;
     while (this.#remainingMs(commit) > 0) {
       const heartbeat = await worker.heartbeatSince(commit.at);
-      if (heartbeat !== "present") return heartbeat === "absent";
+      if (heartbeat !== "present") return heartbeat;
       if (commit.release) worker.hint(writersKey(database), performance.now());
       end ??= await walEndOf(commit);
       const { position, outdated } = await worker.progress();
-      if (position >= end) break;
+      if (position >= end) return "invalidated";
       await outdated;
     }
-    return true;
+    return "absent";
   }
 }
 

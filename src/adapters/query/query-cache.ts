@@ -8,9 +8,10 @@ import { DeclinedLoad } from "../../sdk/load/declined-load.js";
 import { pausedReason, type QueryBoard, readersKey } from "../../sdk/query-board.js";
 import { type CacheSource, ItemSource } from "../item-source.js";
 import { AnalysisCache } from "./analysis-cache.js";
-import { isDatabaseAway } from "./database-errors.js";
+import { isDatabaseAway, wasNeverSent } from "./database-errors.js";
 import { type Ask, type Batch, DatabaseSession, type SessionFacts } from "./database-session.js";
 import type { Decoders } from "./decoding.js";
+import { bareName, noteAccess, wasAccessed } from "./direct-access.js";
 import { busyReason } from "./explain-statement.js";
 import { hasUnconfirmedWrite, OwnWrites } from "./own-writes.js";
 import { behindReason, type Load, type Loaded, loadQuery } from "./query-load.js";
@@ -24,7 +25,13 @@ import type {
   Write,
 } from "./query-types.js";
 import { ResultCodec, Unkeepable, type ValueClass } from "./result-codec.js";
-import { beginsTransaction, changesSettings, classify, endsWithCommit } from "./sql-words.js";
+import {
+  beginsTransaction,
+  changesSettings,
+  classify,
+  endsWithCommit,
+  truncated,
+} from "./sql-words.js";
 import type { Analysis } from "./statement-analysis.js";
 import { type StatementRecord, statementRecords } from "./statement-stats.js";
 import type { TextMap } from "./text-map.js";
@@ -131,7 +138,7 @@ export class QueryCache {
       if (writes.length > 0) await this.committed(writes);
       return result;
     } catch (error) {
-      this.mayHaveCommitted(writes);
+      if (!wasNeverSent(error)) this.mayHaveCommitted(writes);
       throw error;
     }
   }
@@ -149,6 +156,12 @@ export class QueryCache {
   /** For writes that nobody waits for, such as those whose response was lost. */
   mayHaveCommitted(writes: readonly Write[]): void {
     void this.#writes.committed(writes, 0);
+  }
+
+  /** Call it for each query that reaches the database without {@link read}. */
+  readDirectly({ name, reads }: Pick<ReadQuery, "name" | "reads">): void {
+    const names = reads?.map(({ table }) => truncated(table)) ?? classify(name).names;
+    noteAccess(this.#writes.database, names);
   }
 
   /** Call it for each statement: one that changes the settings of a connection ends all caching. */
@@ -303,6 +316,9 @@ export class QueryCache {
       return await this.#bypass(read, reason);
     } catch (error) {
       if (!isDatabaseAway(error)) throw error;
+      const { board, heartbeatAt } = this.#worker;
+      const hasGrace = Number.parseFloat(`${read.options.grace}`) > 0;
+      if (!hasGrace && wasAccessed(plan, board?.views ?? {}, heartbeatAt)) throw error;
       // Unlike a plain read, a failing load returns an expired result within its grace.
       const fail = () => Promise.reject(error);
       const stored = await this.#getOrLoad(read, plan, fail)?.catch(() => undefined);
@@ -326,13 +342,17 @@ export class QueryCache {
     return this.#codec.decode(stored) as Result;
   }
 
-  #bypass<Result>(read: Read<Result>, reason: string): Promise<Result> {
-    const result = read.load();
+  async #bypass<Result>(read: Read<Result>, reason: string): Promise<Result> {
     read.record.bypassed(reason);
-    if ((read.options.explain ?? this.#options.explain) === undefined) return result;
-    const done = () => this.#explain(read, { outcome: "database", reason, tags: [] });
-    result.then(done, done);
-    return result;
+    try {
+      const result = await read.load();
+      this.readDirectly(read.query);
+      const { tables } = read.options;
+      if (tables !== undefined) noteAccess(this.#writes.database, tables.map(bareName));
+      return result;
+    } finally {
+      this.#explain(read, { outcome: "database", reason, tags: [] });
+    }
   }
 
   #forgo({ name }: ReadQuery, { message }: Unkeepable): void {

@@ -16,6 +16,7 @@ import { changingOf, isMoment, truncated } from "./sql-words.js";
 import { type Analysis, readsOf } from "./statement-analysis.js";
 
 export type Plan = {
+  readonly database: string;
   readonly key: string;
   readonly tags: readonly string[];
   /** Names of the tables that the query reads. */
@@ -75,6 +76,7 @@ export function planOf(kind: string, query: ReadQuery, given: Circumstances): Pl
     return `its parameters cannot be serialized: ${(error as Error).message}`;
   }
   return {
+    database: facts.database,
     key: `${tables[0] ?? "none"} ${createHash("sha256").update(bytes).digest("base64url")}`,
     tags,
     tables,

@@ -67,6 +67,8 @@ export type Classification = {
   /** undefined = it changes nothing. */
   readonly write: Write | undefined;
   readonly unknownCalls: readonly string[];
+  /** Includes the tables and views that such a query names. */
+  readonly names: readonly string[];
   readonly mayChangeSettings: boolean;
 };
 
@@ -80,6 +82,7 @@ const classifications = new TextMap((text): Classification => {
     bypass: isQuestion ? (unreadableIn(text) ?? changingIn(text)) : undefined,
     write: writes ? { tables: targetOf(text), calls, redefines: redefinedBy(text) } : byCalls,
     unknownCalls: calls,
+    names: isQuestion ? namesIn(text) : [],
     mayChangeSettings: changesSettings(text, false),
   };
 });

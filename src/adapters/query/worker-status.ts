@@ -64,6 +64,11 @@ export class WorkerStatus {
     return performance.now() < this.#currentUntil;
   }
 
+  /** The last known heartbeat covers all commits before this `performance.now()` time. */
+  get heartbeatAt(): number {
+    return this.#currentUntil - this.maxStalenessMs;
+  }
+
   /** Reads the status if that is due. Returns a promise only if it is worth waiting for. */
   refresh(database: string): Promise<void> | undefined {
     const isOther = this.#database !== database;

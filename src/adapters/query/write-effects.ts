@@ -2,6 +2,7 @@
 // the search path of the connection that wrote may be unknown.
 
 import { partitionReason, type QueryBoard } from "../../sdk/query-board.js";
+import { bareName } from "./direct-access.js";
 import type { Write } from "./query-types.js";
 
 const indexes = new WeakMap<QueryBoard, Map<string, string[]>>();
@@ -13,7 +14,7 @@ function relationsNamed(table: string, board: QueryBoard): readonly string[] {
     index = new Map();
     indexes.set(board, index);
     for (const name of Object.keys(board.tables)) {
-      const bare = name.slice(name.indexOf(".") + 1);
+      const bare = bareName(name);
       if (index.get(bare)?.push(name) === undefined) index.set(bare, [name]);
     }
   }

@@ -1,0 +1,42 @@
+// Remembers when this process last read or wrote each table without the cache. After that it may
+// know newer rows than the cached ones, which must then not be served during a database outage.
+// Names have no schema, and may include other words of a statement; both only make it stricter.
+
+import type { QueryBoard } from "../../sdk/query-board.js";
+
+const namesMax = 10_000;
+/** Stands for every database or table. No identifier is empty. */
+const any = "";
+
+const byDatabase = new Map<string, Map<string, number>>();
+
+export function bareName(name: string): string {
+  return name.slice(name.indexOf(".") + 1);
+}
+
+/** An undefined database or list of names may be any. */
+export function noteAccess(
+  database: string | undefined,
+  names: readonly string[] | undefined,
+): void {
+  const times = byDatabase.get(database ?? any) ?? new Map<string, number>();
+  byDatabase.set(database ?? any, times);
+  const now = performance.now();
+  for (const name of names ?? [any]) times.set(name, now);
+  if (times.size <= namesMax) return;
+  times.clear();
+  times.set(any, now);
+}
+
+/** Whether one of these tables was accessed, directly or through a view, after `since`. */
+export function wasAccessed(
+  { database, tables }: { readonly database: string; readonly tables: readonly string[] },
+  views: QueryBoard["views"],
+  since: number,
+): boolean {
+  const isRecent = (name: string): boolean =>
+    [database, any].some((one) => (byDatabase.get(one)?.get(bareName(name)) ?? since) > since);
+  const behindViews = new Set(Object.keys(views).filter(isRecent));
+  for (const name of behindViews) for (const one of views[name]?.reads ?? []) behindViews.add(one);
+  return isRecent(any) || tables.some((table) => isRecent(table) || behindViews.has(table));
+}
