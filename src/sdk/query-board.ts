@@ -121,11 +121,14 @@ export function heartbeatKey(database: string): string {
 }
 
 /**
- * Keys that applications renew while they cache queries on a table, or wait for the position. They
- * only affect performance.
+ * Keys that applications renew while they cache queries on a table or a standby, or wait for the
+ * position. They only affect performance.
  */
 export function readersKey(database: string, table: string): string {
   return `readers of ${database} ${table}`;
+}
+export function standbyReadersKey(database: string): string {
+  return `standby readers of ${database}`;
 }
 export function writersKey(database: string): string {
   return `writers of ${database}`;

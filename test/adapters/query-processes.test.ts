@@ -78,7 +78,8 @@ describe.skipIf(isMissing)("cached results equal uncached ones in two processes"
   async function warm(app: ChildProcess, read: Read): Promise<void> {
     for (const server of ["lagging", "current", "primary"] as const) {
       await eventually(async () => {
-        expect((await send(app, { ...read, server, isCached: true })).outcome, `${read.orm} ${server}`).toBe("hit");
+        const { outcome } = await send(app, { ...read, server, isCached: true });
+        expect(outcome, `${read.orm} on ${server}`).toBe("hit");
       });
     }
   }

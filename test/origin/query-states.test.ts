@@ -56,7 +56,14 @@ it("never shows a lower watermark, even after evictions and late writes", async 
     store.item = undefined;
   };
   const { signal } = new AbortController();
-  const watermark = new QueryWatermark({ items: { set }, key: "k", epoch: "e", remove, signal });
+  const watermark = new QueryWatermark({
+    items: { set },
+    key: "k",
+    epoch: "e",
+    isNeeded: () => random.chance(0.8),
+    remove,
+    signal,
+  });
   for (let position = 1n; position < 1000n; position++) {
     if (random.chance(0.5)) void watermark.renew();
     await watermark.raise(position);
@@ -67,7 +74,7 @@ it("never shows a lower watermark, even after evictions and late writes", async 
     expect(logPosition(shown)).toBe(position);
     visible++;
   }
-  expect(visible).toBeGreaterThan(400);
+  expect(visible).toBeGreaterThan(250);
 });
 
 function nearCaches(fenced: readonly string[]) {

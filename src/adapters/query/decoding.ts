@@ -1,4 +1,4 @@
-// Describes how this process turns PostgreSQL's text into values. Where an adapter sees only decoded
+// Describes how this process turns PostgreSQL's text into values. If an adapter sees only decoded
 // results, the description is part of their keys: time zone, type parsers and decoded samples.
 
 import { createHash } from "node:crypto";

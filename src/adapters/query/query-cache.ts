@@ -5,7 +5,12 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import { CacheError, type Loader, type NamespaceClient } from "../../sdk/index.js";
 import { durationOf } from "../../sdk/item-fields.js";
 import { DeclinedLoad } from "../../sdk/load/declined-load.js";
-import { pausedReason, type QueryBoard, readersKey } from "../../sdk/query-board.js";
+import {
+  pausedReason,
+  type QueryBoard,
+  readersKey,
+  standbyReadersKey,
+} from "../../sdk/query-board.js";
 import { type CacheSource, ItemSource } from "../item-source.js";
 import { AnalysisCache } from "./analysis-cache.js";
 import { isDatabaseAway, wasNeverSent } from "./database-errors.js";
@@ -231,6 +236,7 @@ export class QueryCache {
     }
     this.#items ??= await this.#source.items().catch(() => undefined);
     if (this.#items === undefined) return "the cache cannot be reached";
+    if (facts.isReplica) this.#worker.hint(standbyReadersKey(facts.database), read.begunAt);
     const { schemaVersion } = this.#worker.board;
     const pending = this.#analysisOf(read.query, facts, this.#worker.board);
     const analysis = pending instanceof Promise ? await pending : pending;

@@ -213,9 +213,8 @@ export function mayWrite(text: string): boolean {
   // Rows that are locked stay what they are.
   const words = wordsOf(text).replace(/\bfor\s+(?:no\s+key\s+)?update\b/gi, "");
   if (!/^[\s(]*(?:select|with|values|table|show)\b/i.test(words)) {
-    return !/^\s*(?:begin|start|commit|end|rollback|savepoint|release|set|reset)\b[^;]*;?\s*$/i.test(
-      words,
-    );
+    const control = /^\s*(?:begin|start|commit|end|rollback|savepoint|release|(?:re)?set)\b/i;
+    return !control.test(words) || /;\s*\S/.test(words);
   }
   return /\b(?:insert|update|delete|merge|into)\b|;\s*\S/i.test(words);
 }

@@ -38,8 +38,9 @@ export type QueryHeartbeatParts = {
 export const boardTtlMs = 3000;
 const boardRenewalMs = 1500;
 /** Readers of a standby see only what it has replayed, however far the primary is ahead. */
-export const visibleEndQuery = `SELECT pg_is_in_recovery() AS "isStandby", CASE WHEN pg_is_in_recovery()
-  THEN pg_last_wal_replay_lsn()::text ELSE (${walEndQuery}) END AS at`;
+export const visibleEndQuery = `SELECT pg_is_in_recovery() AS "isStandby",
+  CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn()::text
+  ELSE (${walEndQuery}) END AS at`;
 const pollMs = 10;
 const flushAfterMs = 50;
 /** Overrides the namespace's settings, which are meant for results. */

@@ -15,6 +15,7 @@ import {
   positionKey,
   queriesName,
   readersKey,
+  standbyReadersKey,
   tableWideTags,
   watermarkKey,
   writersKey,
@@ -64,6 +65,8 @@ export class QueryInvalidator implements Disposable {
   /** Until then, a writer may be waiting whose hint no review has seen yet. */
   #urgentUntil = 0;
   #hasWriters = false;
+  #hasStandbyReaders = false;
+  #hasReplicas = false;
 
   private constructor(parts: QueryInvalidatorParts, id: string) {
     const { client, settings } = parts;
@@ -80,8 +83,16 @@ export class QueryInvalidator implements Disposable {
       targets.addKey(queriesName, key);
       return parts.invalidate(targets, signal);
     };
+    const isNeeded = (): boolean => this.#hasStandbyReaders || this.#hasReplicas;
     const { epoch } = this.board;
-    this.#watermark = new QueryWatermark({ items: this.#items, key, epoch, remove, signal });
+    this.#watermark = new QueryWatermark({
+      items: this.#items,
+      key,
+      epoch,
+      isNeeded,
+      remove,
+      signal,
+    });
     this.#near = new NearConfirmation({
       invalidate: (tags, timeoutMs) =>
         this.#items.invalidateTags(tags, { wait: "all", local: true, timeoutMs, signal }),
@@ -157,7 +168,8 @@ export class QueryInvalidator implements Disposable {
     }).run();
   }
 
-  async #prepareFor({ tables }: Board): Promise<void> {
+  async #prepareFor({ tables, hasReplicas }: Board): Promise<void> {
+    this.#hasReplicas = hasReplicas;
     const { signal } = this.#end;
     await this.raiseWatermark();
     // The namespace may not have existed before.
@@ -201,11 +213,16 @@ export class QueryInvalidator implements Disposable {
     // The last update may have failed or been evicted, with no change after it.
     this.#published = 0n;
     void this.#publishPosition();
-    this.#watermark.renew().catch(() => undefined);
     const tables = this.#unread.candidates();
-    const keys = [writersKey(this.#id), ...tables.map((table) => readersKey(this.#id, table))];
-    const [writers, ...readers] = await this.#items.getMany(keys, { signal });
+    const keys = [
+      writersKey(this.#id),
+      standbyReadersKey(this.#id),
+      ...tables.map((table) => readersKey(this.#id, table)),
+    ];
+    const [writers, standbyReaders, ...readers] = await this.#items.getMany(keys, { signal });
     this.#hasWriters = writers !== undefined;
+    this.#hasStandbyReaders = standbyReaders !== undefined;
+    this.#watermark.renew().catch(() => undefined);
     const unread = new Set(tables.filter((_table, at) => readers[at] === undefined));
     const changed = this.#unread.review(unread, performance.now());
     if (changed.length > 0) this.board.statesChanged();

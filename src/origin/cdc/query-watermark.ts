@@ -10,6 +10,8 @@ export type QueryWatermarkParts = {
   readonly items: Pick<NamespaceClient<unknown>, "set">;
   readonly key: string;
   readonly epoch: string;
+  /** Without readers on standbys, the item stays blank, which saves each write a round trip. */
+  readonly isNeeded: () => boolean;
   /** Invalidates the key, with retries. */
   readonly remove: () => Promise<void>;
   readonly signal: AbortSignal;
@@ -24,6 +26,7 @@ export class QueryWatermark {
   #covered: LogPosition = 0n;
   /** The version of the item, if this worker wrote it last. */
   #version: number | undefined;
+  #isBlank = false;
   #writing: Promise<void> | undefined;
 
   constructor(parts: QueryWatermarkParts) {
@@ -33,7 +36,7 @@ export class QueryWatermark {
   /** Resolves once nobody can read a lower watermark. */
   async raise(position: LogPosition): Promise<void> {
     if (position > this.#wanted) this.#wanted = position;
-    while (this.#covered < position) await this.renew();
+    while (!this.#isBlank && this.#covered < position) await this.renew();
   }
 
   /** Call regularly, since the item may be evicted. */
@@ -45,12 +48,22 @@ export class QueryWatermark {
   }
 
   async #write(position: LogPosition): Promise<void> {
-    const isSafe = await this.#store(position).catch(
+    const isNeeded = this.#parts.isNeeded();
+    if (this.#isBlank && !isNeeded) return;
+    this.#isBlank = false;
+    const isSafe = await (isNeeded ? this.#store(position) : this.#blank().then(() => true)).catch(
       (error) => error instanceof CacheError && error.code === "UNKNOWN_NAMESPACE",
     );
     // A full namespace rejects writes, which must not stop invalidations.
     if (!isSafe) await this.#parts.remove();
     this.#covered = position;
+    this.#isBlank = !isNeeded;
+  }
+
+  /** Returns the item's version. */
+  async #blank(): Promise<number> {
+    const { items, key, signal } = this.#parts;
+    return (await items.set(key, {}, { signal, ...replicated })).version;
   }
 
   /** Positions are written conditionally, because a write that timed out may still arrive. */
@@ -58,7 +71,7 @@ export class QueryWatermark {
     const { items, key, epoch, signal } = this.#parts;
     const [options, known] = [{ signal, ...replicated }, this.#version];
     this.#version = undefined;
-    const ifVersion = known ?? (await items.set(key, {}, options)).version;
+    const ifVersion = known ?? (await this.#blank());
     const watermark: Watermark = { epoch, position: positionText(position) };
     const { stored, version } = await items.set(key, watermark, { ifVersion, ...options });
     if (stored) this.#version = version;
