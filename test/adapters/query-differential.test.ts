@@ -46,6 +46,8 @@ describe.skipIf(isMissing)("cached results equal uncached ones", () => {
     const alwaysCached = vi.spyOn(StatementRecord.prototype, "hitsRarely").mockReturnValue(false);
     onTestFinished(() => alwaysCached.mockRestore());
     const writer = open(scene.cache);
+    // Concurrent new statements would bypass the cache for the first rounds.
+    for (const pair of pairs) await pair.cached();
     scene.explanations.length = 0;
     for (let round = 0; round < rounds; round++) {
       const write = nextWrite();
