@@ -138,6 +138,30 @@ describe.skipIf(isMissing)("cached queries of Kysely", () => {
     await other.destroy();
   });
 
+  it("finds the parsers of a client that defers queries, and logs no error", async () => {
+    const levels = new Set<string>();
+    const readWith = async (parse: (text: string) => unknown) => {
+      const types = new pg.TypeOverrides();
+      types.setTypeParser(pg.types.builtins.INET, parse);
+      const pool = new pg.Pool({ connectionString: scene.postgres.url, max: 1, types });
+      pool.on("connect", (client) => {
+        const query = client.query.bind(client) as (...args: unknown[]) => unknown;
+        Reflect.set(client, "query", async (...args: unknown[]) => query(...(await args)));
+      });
+      await using own = new Kysely<Database>({
+        dialect: new PostgresDialect({ pool }),
+        log: ({ level }) => void levels.add(level),
+      });
+      const query = own.selectFrom("person").select(sql`'::1'::inet`.as("ip")).limit(1);
+      const read = () => cached(scene.cache, query, scene.options);
+      await eventually(async () => expect(await scene.outcomes(read)).toEqual(["hit"]));
+      return await read();
+    };
+    expect(await readWith((text) => text.length)).toEqual([{ ip: 3 }]);
+    expect(await readWith((text) => [text])).toEqual([{ ip: ["::1"] }]);
+    expect([...levels]).toEqual(["query"]);
+  });
+
   it("works with plugins that rename columns", async () => {
     const plugins = [new CamelCasePlugin()];
     const camel = new Kysely<{ person: { id: number; firstName: string } }>({

@@ -45,28 +45,3 @@ export function decodingOf(
   const text = JSON.stringify(all, (_name, one) => (typeof one === "function" ? `${one}` : one));
   return createHash("sha256").update(text).digest("base64url");
 }
-
-/**
- * The parsers of the `pg` client on which `query` starts synchronously, if it does. Kysely hides
- * both the client and its result, so a setter catches the result while it is constructed.
- */
-export async function parsersUsedBy(
-  query: () => Promise<unknown>,
-): Promise<TypeParsers | undefined> {
-  const results: { readonly _types?: TypeParsers }[] = [];
-  Reflect.defineProperty(Object.prototype, "_types", {
-    configurable: true,
-    set(this: object, value: unknown) {
-      const usual = { value, configurable: true, enumerable: true, writable: true };
-      results.push(Object.defineProperty(this, "_types", usual));
-    },
-  });
-  let running: Promise<unknown>;
-  try {
-    running = query();
-  } finally {
-    Reflect.deleteProperty(Object.prototype, "_types");
-  }
-  await running;
-  return results.find(({ _types }) => typeof _types?.getTypeParser === "function")?._types;
-}

@@ -1,10 +1,11 @@
 // A Kysely connection that serves queries from the cache, and acquires a real connection only when
 // it needs one.
 
+import { setTimeout as delay } from "node:timers/promises";
 import type { CacheSource } from "../item-source.js";
 import { wasNeverSent } from "./database-errors.js";
 import { type Ask, askEach, type Batch } from "./database-session.js";
-import { parsersUsedBy, type TypeParsers } from "./decoding.js";
+import type { TypeParsers } from "./decoding.js";
 import { QueryCache, writesOf } from "./query-cache.js";
 import type { Load, Prelude } from "./query-load.js";
 import type { QueryCacheOptions, Write } from "./query-types.js";
@@ -55,7 +56,7 @@ const internalQueries = new WeakSet<Compiled>();
 /** Queries that are passing through the cache, which itself tracks whether they bypass it. */
 const cacheableQueries = new WeakSet<Compiled>();
 
-export function askOn(connection: Connection): Ask {
+export function askOn(connection: Pick<Connection, "executeQuery">): Ask {
   return async (sql, parameters = []) => {
     const query = {
       sql,
@@ -88,6 +89,35 @@ function after(
   });
 }
 
+/** How long to wait for a callback that only `pg` calls. */
+const callbackMs = 200;
+
+/**
+ * Reports the type parsers of a `pg` connection, at the latest before its next query ends. Kysely
+ * hides the client and its results, but passes the SQL on as it is. `pg` takes this one for a query
+ * config with a callback; other drivers take it for text, or reject it.
+ */
+async function reportParsers(
+  connection: Connection,
+  report: (types: TypeParsers) => void,
+): Promise<void> {
+  const text = "SELECT 1";
+  const sql = Object.assign(Object(text), { text });
+  const called = new Promise<void>((resolve) => {
+    sql.callback = (_error: unknown, result?: { readonly _types?: TypeParsers }): void => {
+      if (typeof result?._types?.getTypeParser === "function") report(result._types);
+      resolve();
+    };
+  });
+  // With a callback, Kysely gets no result and throws. The class's own method does not log that.
+  const { executeQuery = connection.executeQuery } = Object.getPrototypeOf(connection) ?? {};
+  try {
+    await askOn({ executeQuery: executeQuery.bind(connection) })(sql);
+  } catch {
+    await Promise.race([called, delay(callbackMs)]);
+  }
+}
+
 /** The cache of one pool. */
 export function kyselyCache(
   cache: CacheSource,
@@ -100,9 +130,12 @@ export function kyselyCache(
   const ask: Ask = (sql, values) =>
     lend(async (connection) => {
       const run = askOn(connection);
-      const learn = async (): Promise<void> =>
+      if (!hasExample) {
+        await reportParsers(connection, (found) => {
+          types = found;
+        });
         intervals.learn((await run("SELECT '1 day'::interval AS v"))[0]?.["v"]);
-      if (!hasExample) types = await parsersUsedBy(learn);
+      }
       hasExample = true;
       return run(sql, values);
     });
