@@ -45,10 +45,14 @@ type PgResult = {
 
 const asText: TypeParsers = { getTypeParser: () => (text) => text };
 
-/** Whether the pool honors a query's own parsers, unlike native bindings and imitations. */
+/** Whether it is a pool of `pg` itself, as opposed to native bindings and imitations. */
+export function isPgPool(pool: unknown): pool is PgPool {
+  return "_handleDataRow" in ((pool as PgPool | undefined)?.Client?.prototype ?? {});
+}
+
+/** Whether the pool applies a query's own parsers to text. */
 export function canSkipDecoding(pool: unknown): boolean {
-  const { Client, options } = (pool ?? {}) as PgPool;
-  return "_handleDataRow" in (Client?.prototype ?? {}) && !options?.["binary"];
+  return isPgPool(pool) && !pool.options?.["binary"];
 }
 
 /** Makes a query return text. Returns the parsers that it had; undefined = it is unchanged. */

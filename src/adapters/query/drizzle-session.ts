@@ -1,6 +1,7 @@
 // Intercepts the statements and transactions of a Drizzle session, after Drizzle has built their
 // SQL and before it maps their rows.
 
+import type { EventEmitter } from "node:events";
 import type { CacheSource } from "../item-source.js";
 import { type Ask, askEach, type Rows, type Statement } from "./database-session.js";
 import type { Decoders, TypeParsers } from "./decoding.js";
@@ -8,6 +9,7 @@ import type { Invalidation } from "./drizzle-option.js";
 import {
   canSkipDecoding,
   decodeRows,
+  isPgPool,
   type PgConfigs,
   resultOf,
   skipDecoding,
@@ -43,6 +45,7 @@ export type Session = {
   /** Only Neon over HTTP, which has no other transactions. */
   batch?(queries: readonly Batched[]): Promise<unknown>;
 };
+type PgPool = { connect(): Promise<EventEmitter & { release(isBroken: boolean): void }> };
 /** One execution of a prepared query. */
 type Execution = Text & {
   /** Distinguishes the results that the driver can return for the same SQL. */
@@ -137,17 +140,18 @@ export class CachedSession {
       return results.at(-1);
     }
     let result: unknown;
-    const work: Work = async (tx) => {
+    const work = async (tx: Pick<Transaction, "session">): Promise<void> => {
       done(await askEach(this.#askIn(tx), statements));
       const prepared = tx.session.prepareQuery({ sql, params }, ...more);
       if (isUndecoded) skipDecoding(prepared);
       result = await (prepared.executor?.(params) ?? driverResultOf(prepared));
     };
-    await this.#transact(work, { isolationLevel: "read committed" });
+    if (isPgPool(this.#session.client)) await inPgTransaction(this.#session, work);
+    else await this.#transact(work, { isolationLevel: "read committed" });
     return result;
   }
 
-  #askIn({ session }: Transaction): Ask {
+  #askIn({ session }: Pick<Transaction, "session">): Ask {
     if (session === this.#session) throw new Error(this.pin());
     return askOn(session);
   }
@@ -242,6 +246,30 @@ function askOn(session: Session, onResult?: (result: Fields) => void): Ask {
     onResult?.(result);
     return (result["rows"] ?? result) as Fields[];
   };
+}
+
+/**
+ * Runs reads in a transaction that survives a lost connection, as `pool.query` does. In Drizzle's
+ * own transactions, nothing handles the client's error event, which ends the process.
+ */
+async function inPgTransaction(
+  pooled: Session,
+  work: (tx: Pick<Transaction, "session">) => Promise<void>,
+): Promise<void> {
+  const client = await (pooled.client as PgPool).connect();
+  const ignore = (): void => undefined;
+  client.on("error", ignore);
+  const { prepareQuery } = Object.getPrototypeOf(pooled) as Session;
+  const session: Session = Object.assign(Object.create(pooled), { client, prepareQuery });
+  const ask = askOn(session);
+  try {
+    await ask("BEGIN ISOLATION LEVEL READ COMMITTED");
+    await work({ session });
+  } finally {
+    const ended = await ask("COMMIT").catch(ignore);
+    client.release(ended === undefined);
+    client.off("error", ignore);
+  }
 }
 
 /** Executes a query of Drizzle 0.x that has been logged already, without mapping its rows. */
