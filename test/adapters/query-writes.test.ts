@@ -37,6 +37,8 @@ const schema = `${prismaTables}; ALTER TABLE users REPLICA IDENTITY FULL;
     EXECUTE format('CREATE TABLE day_%s PARTITION OF days FOR VALUES IN (%s)', i, i);
   END LOOP; END $$;
   CREATE FUNCTION every_day() RETURNS SETOF days STABLE LANGUAGE sql AS 'TABLE days';
+  CREATE TABLE teams (id int PRIMARY KEY, org int REFERENCES orgs, name text, live bool);
+  CREATE UNIQUE INDEX ON teams (name) WHERE live;
   CREATE TABLE guarded (id int PRIMARY KEY);
   ALTER TABLE guarded ENABLE ROW LEVEL SECURITY; CREATE POLICY own ON guarded USING (near(id, 1))`;
 
@@ -159,6 +161,15 @@ describe.skipIf(isMissing)("the query cache", () => {
     expect(await readWith(lower)).toEqual([{ role: "admin" }]);
     expect(await scene.outcomes(() => readWith(lower))).toEqual(["hit"]);
     expect(await readWith((role) => role.slice(0, 1))).toEqual([{ role: "A" }]);
+  });
+
+  it("looks up no parent by a partial index, which would scan the table", async () => {
+    const db = open();
+    const text = "SELECT slug FROM teams t JOIN orgs o ON o.id = t.org WHERE name = $1 AND live";
+    const sent = vi.spyOn(pg.Client.prototype, "query");
+    onTestFinished(() => sent.mockRestore());
+    await untilHit(() => run(db, text, ["a"]));
+    expect(sent.mock.calls.filter(([one]) => `${one}`.includes('"public"."teams"'))).toEqual([]);
   });
 
   it("invalidates a row with its parent only when one of the two changes", async () => {

@@ -51,9 +51,10 @@ const taggedColumnsMax = 8;
  * The columns of table `c` by which queries probably select: those that lead an index, belong to a
  * unique index or foreign key, or are named like one. A single-column primary key has row tags.
  */
-export const taggedColumnsSql = `SELECT attname::text AS name, ${keyKindSql} AS kind, "unique"
+export const taggedColumnsSql = `SELECT attname::text AS name, ${keyKindSql} AS kind, "isKey"
   FROM pg_attribute CROSS JOIN LATERAL (SELECT count(*) > 0 AS indexed,
       bool_or(indisunique AND indnkeyatts = 1) AS "unique",
+      bool_or(indisunique AND indnkeyatts = 1 AND indisvalid AND indpred IS NULL) AS "isKey",
       bool_or(indisprimary AND indnkeyatts = 1) AS "primary"
     FROM pg_index WHERE indrelid = attrelid
       AND (indkey[0] = attnum OR indisunique AND attnum = ANY (indkey))) i
@@ -90,7 +91,7 @@ const relations = String.raw`
   SELECT concat(nspname, '.', c.relname) AS name, c.relkind AS kind, c.relispartition AS "isPart",
     c.relrowsecurity AS "isSecured",
     CASE WHEN NOT c.relforcerowsecurity THEN pg_get_userbyid(c.relowner) END AS "exemptOwner",
-    to_json(ARRAY(SELECT json_build_array(name, kind, "unique") FROM (${taggedColumnsSql}) t))
+    to_json(ARRAY(SELECT json_build_array(name, kind, "isKey") FROM (${taggedColumnsSql}) t))
       AS columns,
     ARRAY(SELECT DISTINCT concat(s.nspname, '.', t.relname) FROM policy p
       JOIN pg_class t ON p.refclassid = 'pg_class'::regclass AND t.oid = refobjid
