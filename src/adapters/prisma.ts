@@ -4,15 +4,22 @@
 import { createHash } from "node:crypto";
 import { type Cache, CacheError } from "../sdk/index.js";
 import type { CacheSource } from "./item-source.js";
+import { type Ask, askEach, type Rows } from "./query/database-session.js";
 import {
   type ComputedFields,
   isRead,
   type PrismaModels,
   PrismaTables,
 } from "./query/prisma-models.js";
-import { type Engine, PrismaTransactions } from "./query/prisma-transactions.js";
+import {
+  type Engine,
+  inTransaction,
+  PrismaTransactions,
+  type Transaction,
+} from "./query/prisma-transactions.js";
 import { QueryCache, writesOf } from "./query/query-cache.js";
-import type { QueryCacheOptions, Write } from "./query/query-types.js";
+import type { Load } from "./query/query-load.js";
+import type { QueryCacheOptions, ReadQuery, Write } from "./query/query-types.js";
 import type { ValueClass } from "./query/result-codec.js";
 import { classify, truncated } from "./query/sql-words.js";
 
@@ -33,16 +40,21 @@ type Client = {
   /** Added by the read replica extension. */
   readonly $replica?: unknown;
   readonly _runtimeDataModel?: PrismaModels;
+  readonly _clientVersion?: string;
   readonly _globalOmit?: unknown;
   readonly _engineConfig?: {
-    readonly adapter?: { readonly options?: { schema?: string } };
+    readonly adapter?: { readonly options?: { schema?: string; userDefinedTypeParser?: unknown } };
     readonly inlineSchema?: string;
   };
   readonly _originalClient?: Executor;
 };
 type Executor = {
   _executeRequest(request: Request): Promise<unknown>;
-  readonly _engine?: Engine;
+  $queryRawUnsafe(
+    sql: string,
+    ...values: readonly unknown[]
+  ): { requestTransaction(transaction: Transaction): Promise<Rows> };
+  readonly _engine: Engine;
   readonly _extensions?: { readonly getAllComputedFields?: ComputedFields };
 };
 /** An operation on its way through the extensions. */
@@ -51,7 +63,7 @@ type Request = {
   readonly action: string;
   readonly clientMethod: string;
   readonly args: unknown;
-  readonly transaction?: { readonly kind: string; readonly id: unknown };
+  readonly transaction?: Transaction;
   readonly dataPath?: unknown;
   [cachedBy]?: { readonly client: CachedClient; hasArrived: boolean };
 };
@@ -113,12 +125,19 @@ function wrap(executor: Executor): void {
   wrapped.add(executor);
   const execute = executor._executeRequest;
   executor._executeRequest = function (request) {
-    const run = () => execute.call(this, request);
-    const computedOf: ComputedFields = (model) => this._extensions?.getAllComputedFields?.(model);
+    const run: Load<unknown> = (prelude) => {
+      if (prelude === undefined) return execute.call(this, request);
+      return inTransaction(executor._engine, async (transaction) => {
+        const ask: Ask = (sql, values = []) =>
+          executor.$queryRawUnsafe(sql, ...values).requestTransaction(transaction);
+        prelude.done(await askEach(ask, prelude.statements));
+        return execute.call(this, { ...request, transaction });
+      });
+    };
     const mark = request[cachedBy];
     if (mark === undefined) return run();
     mark.hasArrived = true;
-    return mark.client.run(request, computedOf, run);
+    return mark.client.run(request, this, run);
   };
 }
 
@@ -150,6 +169,8 @@ class CachedClient {
   readonly #cache: QueryCache;
   readonly #transactions: PrismaTransactions;
   readonly #decimals = new Decimals();
+  /** By the extensions of a derived client, a hash of the columns that they add to results. */
+  readonly #needs = new WeakMap<object, string>();
 
   constructor(cache: CacheSource, client: Client, options: QueryCacheOptions) {
     const { _runtimeDataModel: models, _engineConfig: engine, _originalClient: executor } = client;
@@ -164,8 +185,9 @@ class CachedClient {
     this.#tables = new PrismaTables(models, schema, engine?.inlineSchema ?? "");
     this.#cache = new QueryCache(cache, options, {
       // The same call gives other fields by another schema, as in the middle of a deployment.
-      kind: `prisma ${hashOf([models, engine?.inlineSchema])}`,
+      kind: `prisma ${hashOf([models, engine?.inlineSchema, client._clientVersion])}`,
       ask: (sql, values = []) => this.#ask(sql, values),
+      decoders: () => ({ others: engine?.adapter?.options?.userDefinedTypeParser }),
       classes: [this.#decimals],
     });
     const isSole = !soleClients.has(cache) || soleClients.get(cache) === executor;
@@ -176,33 +198,45 @@ class CachedClient {
     this.#cache.warn(reason);
   }
 
-  run(request: Request, computedOf: ComputedFields, run: () => Promise<unknown>): Promise<unknown> {
+  run(request: Request, executor: Executor, run: Load<unknown>): Promise<unknown> {
     const { model, action, dataPath } = request;
     if (model === undefined) return this.#raw(request, run);
+    const extensions = executor._extensions ?? {};
+    const computedOf: ComputedFields = (name) => extensions.getAllComputedFields?.(name);
     const args = this.#tables.withNeeds(model, request.args, computedOf);
     const tables = this.#tables.of(model, action, args);
     if (!isRead(action)) {
       const names = tables.map(({ table }) => truncated(table));
       return this.#write(request, [{ tables: names, calls: [] }], run);
     }
-    if (request.transaction !== undefined) return run();
-    const parts = [model, action, args, dataPath, this.#client._globalOmit];
+    if (request.transaction !== undefined) return this.#direct({ name: model, reads: tables }, run);
+    const needs = this.#needs.get(extensions) ?? hashOf(this.#tables.needsOf(computedOf));
+    this.#needs.set(extensions, needs);
+    const parts = [model, action, args, dataPath, this.#client._globalOmit, needs];
     const name = `${model}.${action}(${inShort(request.args)})`;
     const statement = `${model}.${action}(${shapeOf(request.args ?? {})})`;
     const bypass = this.#tables.unknownIn(model, args);
     return this.#cache.read({ name, statement, parts, reads: tables, bypass }, run);
   }
 
-  #raw(request: Request, run: () => Promise<unknown>): Promise<unknown> {
+  #raw(request: Request, run: Load<unknown>): Promise<unknown> {
     const { clientMethod, args, transaction } = request;
     const name = textOf(args);
     this.#cache.notice(name, transaction !== undefined);
     const isQuery = clientMethod.startsWith("$queryRaw") && classify(name).isQuestion;
-    if (transaction !== undefined || !isQuery) return this.#write(request, writesOf(name), run);
+    if (transaction !== undefined || !isQuery) {
+      return this.#write(request, writesOf(name), () => this.#direct({ name }, run));
+    }
     // A template is an object of a class, which has no bytes.
     const values = Array.isArray(args) ? args.slice(1) : (args as { values?: unknown[] }).values;
     const read = () => this.#cache.read({ name, parts: [name, values], values }, run);
     return this.#cache.write(writesOf(name), read);
+  }
+
+  async #direct(query: Pick<ReadQuery, "name" | "reads">, run: Load<unknown>): Promise<unknown> {
+    const result = await run();
+    this.#cache.readDirectly(query);
+    return result;
   }
 
   #write(

@@ -1,18 +1,33 @@
 // Intercepts the statements and transactions of a Drizzle session, after Drizzle has built their
 // SQL and before it maps their rows.
 
+import type { EventEmitter } from "node:events";
 import type { CacheSource } from "../item-source.js";
-import type { Ask } from "./database-session.js";
+import { type Ask, askEach, type Rows, type Statement } from "./database-session.js";
+import type { Decoders, TypeParsers } from "./decoding.js";
 import type { Invalidation } from "./drizzle-option.js";
+import {
+  canSkipDecoding,
+  decodeRows,
+  isPgPool,
+  type PgConfigs,
+  resultOf,
+  skipDecoding,
+  storedFormOf,
+} from "./drizzle-results.js";
+import { type NeonClient, neonBatch } from "./neon-batch.js";
 import { QueryCache, withOptions, writesOf } from "./query-cache.js";
+import type { Load, Prelude } from "./query-load.js";
 import type { QueryCacheOptions, TableUse, Write } from "./query-types.js";
 import { classify } from "./sql-words.js";
 
 type Run = () => Promise<unknown>;
 type Fields = Readonly<Record<string | symbol, unknown>>;
 type Text = { readonly sql: string; readonly params: readonly unknown[] };
-type Prepared = {
-  execute(): Promise<unknown>;
+type Prepared = PgConfigs & {
+  execute(values?: object, authToken?: unknown): Promise<unknown>;
+  readonly authToken?: unknown;
+  logger?: { logQuery(): void };
   /** Drizzle 0.44 and 0.45. */
   cache?: unknown;
   queryWithCache?(text: string, params: readonly unknown[], run: Run): Promise<unknown>;
@@ -22,9 +37,21 @@ type Prepared = {
 type Work = (tx: Transaction) => Promise<unknown>;
 type Transact = (work: Work, ...more: unknown[]) => Promise<unknown>;
 type Transaction = { readonly session: Session; transaction: Transact };
+type Batched = { _prepare(): { getQuery(): Text } };
 export type Session = {
   prepareQuery(query: Text, ...more: unknown[]): Prepared;
   transaction: Transact;
+  readonly client?: unknown;
+  /** Only Neon over HTTP, which has no other transactions. */
+  batch?(queries: readonly Batched[]): Promise<unknown>;
+};
+type PgPool = { connect(): Promise<EventEmitter & { release(isBroken: boolean): void }> };
+/** One execution of a prepared query. */
+type Execution = Text & {
+  /** Distinguishes the results that the driver can return for the same SQL. */
+  readonly form: string;
+  readonly isUndecoded: boolean;
+  readonly load: Load<unknown>;
 };
 /** What `$withCache` was called with. */
 type OwnConfig = {
@@ -36,6 +63,9 @@ type OwnConfig = {
 export class CachedSession {
   readonly #cache: QueryCache;
   readonly #session: Session;
+  readonly #transact: Transact;
+  readonly #neon: NeonClient | undefined;
+  #types: TypeParsers | undefined;
   /** Why no query of this session is cached. */
   #pinned: string | undefined;
 
@@ -43,17 +73,31 @@ export class CachedSession {
     const prepare = session.prepareQuery.bind(session);
     const transact = session.transaction.bind(session);
     this.#session = session;
+    this.#transact = transact;
+    this.#neon = session.batch && (session.client as NeonClient);
     this.#cache = new QueryCache(cache, options, {
       // Drivers return different objects for the same query.
       kind: `drizzle ${Reflect.get(session.constructor, Symbol.for("drizzle:entityKind"))}`,
-      ask: askOn(session),
-      inTransaction: (work) => transact((tx) => work(this.#askIn(tx))) as ReturnType<typeof work>,
+      ask: askOn(session, (result) => {
+        this.#types = result["_types"] as TypeParsers | undefined;
+      }),
+      decoders: () => this.#decoders(),
+      batch: (statements) => this.#batch(statements),
     });
     session.prepareQuery = (query, ...more) =>
       this.#intercept(prepare(query, ...more), query, more);
     session.transaction = (work, ...more) => {
       const writes: Write[] = [];
       return this.#cache.write(writes, () => transact(this.#watched(work, writes), ...more));
+    };
+    const batch = session.batch?.bind(session);
+    if (batch === undefined) return;
+    session.batch = async (queries) => {
+      const texts = queries.map((query) => query._prepare().getQuery().sql);
+      for (const text of texts) this.#cache.notice(text, true);
+      const results = await this.#cache.write(texts.flatMap(writesOf), () => batch(queries));
+      for (const name of texts) this.#cache.readDirectly({ name });
+      return results;
     };
   }
 
@@ -67,36 +111,89 @@ export class CachedSession {
     return this.#cache.invalidate([tables].flat().map(tableOf), [tags].flat());
   }
 
-  #askIn({ session }: Transaction): Ask {
+  #decoders(): Decoders {
+    // The options of postgres.js.
+    const { options = {} } = (this.#session.client ?? {}) as { readonly options?: Fields };
+    const { parsers, types, transform, infer } = options;
+    if (parsers === undefined) return { types: this.#types };
+    const getTypeParser: TypeParsers["getTypeParser"] = (oid) => Object(parsers)[oid];
+    return { types: { getTypeParser }, others: [types, transform, infer] };
+  }
+
+  async #batch(statements: readonly Statement[]): Promise<Rows[]> {
+    if (this.#neon) return (await neonBatch(this.#neon, statements)).map(({ rows }) => rows);
+    return this.#transact((tx) => askEach(this.#askIn(tx), statements)) as Promise<Rows[]>;
+  }
+
+  /**
+   * Runs a query after a prelude, and returns the driver's result.
+   * @param more the other arguments with which Drizzle prepared it
+   */
+  async #after(
+    { statements, done }: Prelude,
+    { sql, params, form, isUndecoded }: Omit<Execution, "load">,
+    more: readonly unknown[],
+  ): Promise<unknown> {
+    if (this.#neon) {
+      const results = await neonBatch(this.#neon, [...statements, [sql, params, form !== "raw"]]);
+      done(results.slice(0, -1).map(({ rows }) => rows));
+      return results.at(-1);
+    }
+    let result: unknown;
+    const work = async (tx: Pick<Transaction, "session">): Promise<void> => {
+      done(await askEach(this.#askIn(tx), statements));
+      const prepared = tx.session.prepareQuery({ sql, params }, ...more);
+      if (isUndecoded) skipDecoding(prepared);
+      result = await (prepared.executor?.(params) ?? driverResultOf(prepared));
+    };
+    if (isPgPool(this.#session.client)) await inPgTransaction(this.#session, work);
+    else await this.#transact(work, { isolationLevel: "read committed" });
+    return result;
+  }
+
+  #askIn({ session }: Pick<Transaction, "session">): Ask {
     if (session === this.#session) throw new Error(this.pin());
     return askOn(session);
   }
 
   #intercept(prepared: Prepared, { sql }: Text, more: readonly unknown[]): Prepared {
     const { executor, queryWithCache } = prepared;
+    const hasToken = this.#neon && watchToken(prepared);
     if (executor !== undefined) {
       const [mode, , mapper] = more;
       const form = mode === "raw" ? mode : `${mode} ${mapper !== undefined}`;
-      prepared.executor = (params) =>
-        this.#run({ sql, params: params ?? [] }, form, () => executor.call(prepared, params));
+      prepared.executor = (params) => {
+        const query = { sql, params: params ?? [], form, isUndecoded: false };
+        const load: Load<unknown> = (prelude) =>
+          prelude && !this.#neon
+            ? this.#after(prelude, query, more)
+            : executor.call(prepared, params);
+        return this.#run({ load, ...query });
+      };
     } else if (queryWithCache !== undefined) {
       const [fields, , , mapper, , own] = more;
       const form = fields === undefined && mapper === undefined ? "raw" : "arrays";
       // Drizzle would ask its own cache.
       prepared.cache = undefined;
-      prepared.queryWithCache = (text, params, run) => {
-        const load = () => queryWithCache.call(prepared, text, params, run);
-        return withOwn(own as OwnConfig, () => this.#run({ sql: text, params }, form, load));
+      const maySkip = classify(sql).isQuestion && canSkipDecoding(this.#session.client);
+      const types = maySkip ? skipDecoding(prepared) : undefined;
+      prepared.queryWithCache = async (text, params, run) => {
+        // Without a cache, Drizzle's method only wraps errors.
+        const wrapped = (work: Run) => queryWithCache.call(prepared, text, params, work);
+        const query = { sql: text, params, form, isUndecoded: types !== undefined };
+        const load: Load<unknown> = (prelude) =>
+          prelude && !hasToken?.() ? this.#after(prelude, query, more) : wrapped(run);
+        const result = await withOwn(own as OwnConfig, () => this.#run({ load, ...query }));
+        return types === undefined ? result : wrapped(async () => decodeRows(result, types));
       };
     } else this.#cache.warn("this version of Drizzle is not supported; use 0.44 to 1.0");
     return prepared;
   }
 
-  /** @param form distinguishes the results that the driver can return for the same SQL */
-  #run(query: Text, form: string, load: Run): Promise<unknown> {
+  #run(query: Execution): Promise<unknown> {
     this.#cache.notice(query.sql, false);
     this.#cache.noticePooled(query.sql);
-    const run = classify(query.sql).isQuestion ? () => this.#read(query, form, load) : load;
+    const run = classify(query.sql).isQuestion ? () => this.#read(query) : () => query.load();
     const writes = writesOf(query.sql);
     if (writes.length === 0) return run();
     if (this.#pinned === undefined) return this.#cache.write(writes, run);
@@ -104,11 +201,12 @@ export class CachedSession {
     return run().finally(() => this.#cache.mayHaveCommitted(writes));
   }
 
-  async #read({ sql, params }: Text, form: string, load: Run): Promise<unknown> {
-    const query = { name: sql, parts: [sql, params, form], bypass: this.#pinned, values: params };
+  async #read({ sql, params, form, isUndecoded, load }: Execution): Promise<unknown> {
+    const parts = [sql, params, form, isUndecoded];
+    const query = { name: sql, parts, bypass: this.#pinned, values: params, isUndecoded };
     let loaded: unknown;
-    const stored = await this.#cache.read(query, async () => {
-      loaded = await load();
+    const stored = await this.#cache.read(query, async (prelude) => {
+      loaded = await load(prelude);
       return storedFormOf(loaded, form === "raw");
     });
     return loaded ?? resultOf(stored);
@@ -130,6 +228,7 @@ export class CachedSession {
         session.prepareQuery = (query, ...more) => {
           writes.push(...writesOf(query.sql));
           this.#cache.notice(query.sql, true);
+          this.#cache.readDirectly({ name: query.sql });
           return prepare(query, ...more);
         };
       }
@@ -138,46 +237,71 @@ export class CachedSession {
   }
 }
 
-function askOn(session: Session): Ask {
+function askOn(session: Session, onResult?: (result: Fields) => void): Ask {
   const prepare = session.prepareQuery.bind(session);
   // Drizzle 1.0 has this method, and other parameters.
   const asRaw = "arrays" in session ? ["raw", false] : [undefined, undefined, false];
   return async (sql, params = []) => {
     const result = (await prepare({ sql, params }, ...asRaw).execute()) as Fields;
+    onResult?.(result);
     return (result["rows"] ?? result) as Fields[];
   };
+}
+
+/**
+ * Runs reads in a transaction that survives a lost connection, as `pool.query` does. In Drizzle's
+ * own transactions, nothing handles the client's error event, which ends the process.
+ */
+async function inPgTransaction(
+  pooled: Session,
+  work: (tx: Pick<Transaction, "session">) => Promise<void>,
+): Promise<void> {
+  const client = await (pooled.client as PgPool).connect();
+  const ignore = (): void => undefined;
+  client.on("error", ignore);
+  const { prepareQuery } = Object.getPrototypeOf(pooled) as Session;
+  const session: Session = Object.assign(Object.create(pooled), { client, prepareQuery });
+  const ask = askOn(session);
+  try {
+    await ask("BEGIN ISOLATION LEVEL READ COMMITTED");
+    await work({ session });
+  } finally {
+    const ended = await ask("COMMIT").catch(ignore);
+    client.release(ended === undefined);
+    client.off("error", ignore);
+  }
+}
+
+/** Executes a query of Drizzle 0.x that has been logged already, without mapping its rows. */
+function driverResultOf(prepared: Prepared): Promise<unknown> {
+  const run = prepared.queryWithCache?.bind(prepared);
+  prepared.cache = undefined;
+  prepared.logger = { logQuery: () => undefined };
+  return new Promise((resolve, reject) => {
+    prepared.queryWithCache = async (...args) => {
+      resolve(await run?.(...args));
+      // An empty result in the form of every driver.
+      return Object.assign([], { rows: [] });
+    };
+    prepared.execute().catch(reject);
+  });
+}
+
+/** Tracks whether a query has a token from Neon's `$withAuth`, which a batch would lack. */
+function watchToken(prepared: Prepared): () => boolean {
+  const execute = prepared.execute.bind(prepared);
+  let hasToken = false;
+  prepared.execute = (values, token) => {
+    hasToken ||= (token ?? prepared.authToken) !== undefined;
+    return execute(values, token);
+  };
+  return () => hasToken;
 }
 
 function tableOf(table: string | object): TableUse {
   if (typeof table === "string") return { table };
   const field = (name: string) => Reflect.get(table, Symbol.for(`drizzle:${name}`));
   return { schema: field("Schema"), table: field("OriginalName") ?? field("Name") };
-}
-
-/** The result of `pg` is an object. That of postgres.js is an array with hidden properties. */
-type StoredResult = { readonly result: object; readonly hidden?: Fields };
-
-/** Leaves out the functions and connections that drivers attach. */
-function storedFormOf(result: unknown, hasMetadata: boolean): StoredResult {
-  const { command, count, columns, rowCount, oid, rows, fields } = result as Fields;
-  const described = (list: unknown) =>
-    hasMetadata ? (list as Fields[] | null)?.map(withoutFunctions) : undefined;
-  if (!Array.isArray(result)) {
-    return { result: { command, rowCount, oid, rows, fields: described(fields) } };
-  }
-  const hidden = hasMetadata ? { command, count, columns: described(columns) } : {};
-  return { result: Array.from(result), hidden };
-}
-
-function withoutFunctions(column: Fields): Fields {
-  return Object.fromEntries(Object.entries(column).filter(([, one]) => typeof one !== "function"));
-}
-
-function resultOf({ result, hidden = {} }: StoredResult): unknown {
-  for (const [name, value] of Object.entries(hidden)) {
-    Object.defineProperty(result, name, { value, writable: true });
-  }
-  return result;
 }
 
 /** Drizzle's own `$withCache` counts, too. */

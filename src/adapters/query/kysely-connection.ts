@@ -1,13 +1,16 @@
 // A Kysely connection that serves queries from the cache, and acquires a real connection only when
 // it needs one.
 
+import { setTimeout as delay } from "node:timers/promises";
 import type { CacheSource } from "../item-source.js";
-import type { Ask } from "./database-session.js";
+import { wasNeverSent } from "./database-errors.js";
+import { type Ask, askEach, type Batch } from "./database-session.js";
+import type { TypeParsers } from "./decoding.js";
 import { QueryCache, writesOf } from "./query-cache.js";
+import type { Load, Prelude } from "./query-load.js";
 import type { QueryCacheOptions, Write } from "./query-types.js";
 import type { ValueClass } from "./result-codec.js";
 import { beginsTransaction, classify, endsWithCommit } from "./sql-words.js";
-import type { InTransaction } from "./statement-analysis.js";
 
 /** The parts of Kysely's interfaces that matter here, as versions 0.27 to 0.29 have them. */
 type Compiled = {
@@ -50,8 +53,10 @@ class Intervals implements ValueClass {
 
 /** The cache's own queries, which are not tracked. */
 const internalQueries = new WeakSet<Compiled>();
+/** Queries that are passing through the cache, which itself tracks whether they bypass it. */
+const cacheableQueries = new WeakSet<Compiled>();
 
-export function askOn(connection: Connection): Ask {
+export function askOn(connection: Pick<Connection, "executeQuery">): Ask {
   return async (sql, parameters = []) => {
     const query = {
       sql,
@@ -63,6 +68,56 @@ export function askOn(connection: Connection): Ask {
   };
 }
 
+async function inTransaction<Result>(
+  connection: Connection,
+  work: (ask: Ask) => Promise<Result>,
+): Promise<Result> {
+  const ask = askOn(connection);
+  await ask("BEGIN ISOLATION LEVEL READ COMMITTED");
+  // On a broken connection, the work's own error says more.
+  return work(ask).finally(() => ask("ROLLBACK").catch(() => undefined));
+}
+
+function after(
+  { statements, done }: Prelude,
+  connection: Connection,
+  execute: (connection: Connection) => Promise<Rows>,
+): Promise<Rows> {
+  return inTransaction(connection, async (ask) => {
+    done(await askEach(ask, statements));
+    return execute(connection);
+  });
+}
+
+/** How long to wait for a callback that only `pg` calls. */
+const callbackMs = 200;
+
+/**
+ * Reports the type parsers of a `pg` connection, at the latest before its next query ends. Kysely
+ * hides the client and its results, but passes the SQL on as it is. `pg` takes this one for a query
+ * config with a callback; other drivers take it for text, or reject it.
+ */
+async function reportParsers(
+  connection: Connection,
+  report: (types: TypeParsers) => void,
+): Promise<void> {
+  const text = "SELECT 1";
+  const sql = Object.assign(Object(text), { text });
+  const called = new Promise<void>((resolve) => {
+    sql.callback = (_error: unknown, result?: { readonly _types?: TypeParsers }): void => {
+      if (typeof result?._types?.getTypeParser === "function") report(result._types);
+      resolve();
+    };
+  });
+  // With a callback, Kysely gets no result and throws. The class's own method does not log that.
+  const { executeQuery = connection.executeQuery } = Object.getPrototypeOf(connection) ?? {};
+  try {
+    await askOn({ executeQuery: executeQuery.bind(connection) })(sql);
+  } catch {
+    await Promise.race([called, delay(callbackMs)]);
+  }
+}
+
 /** The cache of one pool. */
 export function kyselyCache(
   cache: CacheSource,
@@ -71,29 +126,35 @@ export function kyselyCache(
 ): QueryCache {
   const intervals = new Intervals();
   let hasExample = false;
+  let types: TypeParsers | undefined;
   const ask: Ask = (sql, values) =>
     lend(async (connection) => {
       const run = askOn(connection);
-      if (!hasExample) intervals.learn((await run("SELECT '1 day'::interval AS v"))[0]?.["v"]);
+      if (!hasExample) {
+        await reportParsers(connection, (found) => {
+          types = found;
+        });
+        intervals.learn((await run("SELECT '1 day'::interval AS v"))[0]?.["v"]);
+      }
       hasExample = true;
       return run(sql, values);
     });
-  const inTransaction: InTransaction = (work) =>
-    lend(async (connection) => {
-      const run = askOn(connection);
-      await run("BEGIN");
-      return work(run).finally(() => run("ROLLBACK"));
-    });
+  const batch: Batch = (statements) =>
+    lend((connection) => inTransaction(connection, (ask) => askEach(ask, statements)));
   return new QueryCache(cache, options, {
     kind: "kysely",
     ask,
-    inTransaction,
+    batch,
+    decoders: () => ({ types }),
     classes: [intervals],
   });
 }
 
 /** Observes the statements of a pool. */
-export type Listener = Pick<QueryCache, "notice" | "committed" | "mayHaveCommitted">;
+export type Listener = Pick<
+  QueryCache,
+  "notice" | "readDirectly" | "committed" | "mayHaveCommitted"
+>;
 
 /** What the statements on one connection have done. Writes count once their transaction ends. */
 export class Statements {
@@ -108,14 +169,16 @@ export class Statements {
     this.#committed = committed;
   }
 
-  run(query: Compiled, run: () => Promise<Rows>): Promise<Rows> {
+  async run(query: Compiled, run: () => Promise<Rows>): Promise<Rows> {
     if (internalQueries.has(query)) return run();
     const { sql } = query;
     this.#listener.notice(sql, this.isInTransaction);
     this.#writes.push(...writesOf(sql));
     if (beginsTransaction(sql)) this.isInTransaction = true;
     if (/^\s*rollback\s*;?\s*$/i.test(sql)) this.undone();
-    return !this.isInTransaction || endsWithCommit(sql) ? this.commit(run) : run();
+    const result = await (!this.isInTransaction || endsWithCommit(sql) ? this.commit(run) : run());
+    if (!cacheableQueries.has(query)) this.#listener.readDirectly({ name: sql });
+    return result;
   }
 
   /** Runs what commits the writes so far. */
@@ -126,7 +189,7 @@ export class Statements {
     return run().then(
       (result) => this.#committed(writes).then(() => result),
       (error: unknown) => {
-        this.#listener.mayHaveCommitted(writes);
+        if (!wasNeverSent(error)) this.#listener.mayHaveCommitted(writes);
         throw error;
       },
     );
@@ -221,9 +284,10 @@ export class CachedConnection implements Connection {
     };
     this.#onlyStatement = wasPinned ? undefined : query.sql;
     const mayBeCached = !wasPinned && classify(query.sql).isQuestion;
-    return this.statements.run(query, () =>
-      mayBeCached ? this.#read(query, execute) : this.#real().then(execute),
-    );
+    if (!mayBeCached) return this.statements.run(query, () => this.#real().then(execute));
+    cacheableQueries.add(query);
+    const result = this.statements.run(query, () => this.#read(query, execute));
+    return result.finally(() => cacheableQueries.delete(query));
   }
 
   async *streamQuery(query: Compiled, ...more: unknown[]): AsyncIterableIterator<Rows> {
@@ -262,9 +326,11 @@ export class CachedConnection implements Connection {
     execute: (real: Connection) => Promise<Rows>,
   ): Promise<Rows> {
     let isAwaited = true;
-    // A background refresh may run after this connection has been released.
-    const load = async () =>
-      (await (isAwaited ? this.#real().then(execute) : this.#lend(execute))).rows;
+    const load: Load<unknown[]> = async (prelude) => {
+      const run = (real: Connection) => (prelude ? after(prelude, real, execute) : execute(real));
+      // A background refresh may run after this connection has been released.
+      return (await (isAwaited ? this.#real().then(run) : this.#lend(run))).rows;
+    };
     try {
       const query = { name: sql, parts: [sql, parameters], values: parameters };
       return { rows: await this.#queries.read(query, load) };

@@ -11,8 +11,9 @@ import {
   writersKey,
 } from "../../sdk/query-board.js";
 import type { Ask } from "./database-session.js";
+import { bareName, noteAccess } from "./direct-access.js";
 import type { Write } from "./query-types.js";
-import type { WorkerStatus } from "./worker-status.js";
+import { positionOf, type WorkerStatus } from "./worker-status.js";
 import { cachedTablesOf, isEffective, redefinedTablesOf } from "./write-effects.js";
 
 export type OwnWritesParts = {
@@ -33,11 +34,10 @@ type Commit = {
   release: (() => void) | undefined;
 };
 
-/** The range of the polling interval. */
-const pollMsMin = 2;
-const pollMsMax = 50;
-/** After this long, the worker may be waiting for a WAL flush, or not know that a writer waits. */
-const slowMs = 25;
+/** `absent` means that no heartbeat from before the commit is valid any more. */
+type Outcome = "invalidated" | "absent" | "unknown";
+
+const commitEndQuery = `${walEndQuery}, pg_current_wal_flush_lsn()::text AS flushed`;
 /** How far a near cache may lag by default. */
 const nearLagMs = 1000;
 
@@ -88,9 +88,14 @@ export class OwnWrites {
   }
 
   async #settle(commit: Commit): Promise<void> {
-    const isConfirmed = await this.#confirm(commit).catch(() => false);
+    const outcome = await this.#confirm(commit).catch((): Outcome => "unknown");
+    const { board } = this.#parts.worker;
+    if (outcome !== "invalidated" && commit.writes.some((write) => isEffective(write, board))) {
+      const tables = board && cachedTablesOf(commit.writes, board);
+      noteAccess(commit.database, tables?.map(bareName));
+    }
     commit.release?.();
-    if (!isConfirmed && commit.database !== undefined) {
+    if (outcome === "unknown" && commit.database !== undefined) {
       await delay(Math.max(1, this.#remainingMs(commit)), undefined, { ref: false });
     }
     unconfirmed.delete(commit);
@@ -101,7 +106,7 @@ export class OwnWrites {
     return at + 2 * this.#parts.worker.maxStalenessMs + nearLagMs - performance.now();
   }
 
-  async #confirm(commit: Commit): Promise<boolean> {
+  async #confirm(commit: Commit): Promise<Outcome> {
     const { worker, invalidate } = this.#parts;
     const { writes } = commit;
     this.database ??= Object.values((await commit.ask(databaseIdQuery))[0] ?? {}).join();
@@ -109,37 +114,38 @@ export class OwnWrites {
     commit.database = database;
     await worker.refresh(database);
     const { board } = worker;
-    if (!writes.some((write) => isEffective(write, board))) return true;
+    if (!writes.some((write) => isEffective(write, board))) return "invalidated";
     if (board !== undefined && worker.isCurrent) commit.tables = cachedTablesOf(writes, board);
-    if (commit.tables?.length === 0) return true;
+    if (commit.tables?.length === 0) return "invalidated";
     const redefined = board === undefined ? [] : redefinedTablesOf(writes, board);
     const tags = redefined.flatMap((table) => tableWideTags(database, table));
     if (tags.length > 0) await invalidate(tags);
     return this.#awaitWorker(commit, database);
   }
 
-  async #awaitWorker(commit: Commit, database: string): Promise<boolean> {
+  async #awaitWorker(commit: Commit, database: string): Promise<Outcome> {
     const { worker } = this.#parts;
-    let end: string | undefined;
-    let isSlow = false;
-    for (let ms = pollMsMin; this.#remainingMs(commit) > 0; ms = Math.min(1.2 * ms, pollMsMax)) {
+    let end: bigint | undefined;
+    while (this.#remainingMs(commit) > 0) {
       const heartbeat = await worker.heartbeatSince(commit.at);
-      if (heartbeat !== "present") return heartbeat === "absent";
-      end ??= `${(await commit.ask(walEndQuery))[0]?.["at"]}`;
-      await delay(ms, undefined, { ref: false });
-      if (positionOf((await worker.position()) ?? "0/0") >= positionOf(end)) break;
-      if (isSlow || !commit.release || performance.now() - commit.at < slowMs) continue;
-      isSlow = true;
-      worker.hint(writersKey(database), performance.now());
-      // If this is not permitted, the worker flushes with its next heartbeat.
-      await commit.ask(flushWalQuery("application"), [end]).catch(() => undefined);
+      if (heartbeat !== "present") return heartbeat;
+      if (commit.release) worker.hint(writersKey(database), performance.now());
+      end ??= await walEndOf(commit);
+      const { position, outdated } = await worker.progress();
+      if (position >= end) return "invalidated";
+      await outdated;
     }
-    return true;
+    return "absent";
   }
 }
 
-/** PostgreSQL writes a position as two hexadecimal numbers: "16/B374D848". */
-function positionOf(text: string): bigint {
-  const [high = "0", low = "0"] = text.split("/");
-  return (BigInt(`0x${high}`) << 32n) | BigInt(`0x${low}`);
+/** A WAL position after the commit. If the caller waits, the WAL is flushed up to it. */
+async function walEndOf(commit: Commit): Promise<bigint> {
+  const [{ at, flushed } = {}] = await commit.ask(commitEndQuery);
+  const end = positionOf(`${at}`);
+  if (commit.release && positionOf(`${flushed}`) < end) {
+    // If this is not permitted, the worker flushes with its next heartbeat.
+    await commit.ask(flushWalQuery("application"), [`${at}`]).catch(() => undefined);
+  }
+  return end;
 }

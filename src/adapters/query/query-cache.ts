@@ -2,14 +2,24 @@
 // when that is safe, and otherwise from the database. ORM adapters intercept and run the queries.
 
 import { AsyncLocalStorage } from "node:async_hooks";
-import { CacheError, type NamespaceClient } from "../../sdk/index.js";
+import { CacheError, type Loader, type NamespaceClient } from "../../sdk/index.js";
 import { durationOf } from "../../sdk/item-fields.js";
-import { pausedReason, type QueryBoard, readersKey } from "../../sdk/query-board.js";
+import { DeclinedLoad } from "../../sdk/load/declined-load.js";
+import {
+  pausedReason,
+  type QueryBoard,
+  readersKey,
+  standbyReadersKey,
+} from "../../sdk/query-board.js";
 import { type CacheSource, ItemSource } from "../item-source.js";
 import { AnalysisCache } from "./analysis-cache.js";
-import { isDatabaseAway } from "./database-errors.js";
-import { type Ask, DatabaseSession, type SessionFacts } from "./database-session.js";
+import { isDatabaseAway, wasNeverSent } from "./database-errors.js";
+import { type Ask, type Batch, DatabaseSession, type SessionFacts } from "./database-session.js";
+import type { Decoders } from "./decoding.js";
+import { bareName, noteAccess, wasAccessed } from "./direct-access.js";
+import { busyReason } from "./explain-statement.js";
 import { hasUnconfirmedWrite, OwnWrites } from "./own-writes.js";
+import { behindReason, type Load, type Loaded, loadQuery } from "./query-load.js";
 import { allTagsOf, type Circumstances, type Plan, planOf } from "./query-plan.js";
 import type {
   Explained,
@@ -20,8 +30,14 @@ import type {
   Write,
 } from "./query-types.js";
 import { ResultCodec, Unkeepable, type ValueClass } from "./result-codec.js";
-import { beginsTransaction, changesSettings, classify, endsWithCommit } from "./sql-words.js";
-import type { Analysis, InTransaction } from "./statement-analysis.js";
+import {
+  beginsTransaction,
+  changesSettings,
+  classify,
+  endsWithCommit,
+  truncated,
+} from "./sql-words.js";
+import type { Analysis } from "./statement-analysis.js";
 import { type StatementRecord, statementRecords } from "./statement-stats.js";
 import type { TextMap } from "./text-map.js";
 import { queriesSource, WorkerStatus } from "./worker-status.js";
@@ -40,15 +56,17 @@ export type QueryCacheParts = {
   /** Tells this adapter's results from those of others. */
   readonly kind: string;
   readonly ask: Ask;
+  /** Called after `ask` has returned. */
+  readonly decoders?: () => Decoders;
   /** Without it, SQL is cached only if the application names its tables. */
-  readonly inTransaction?: InTransaction;
+  readonly batch?: Batch;
   readonly classes?: readonly ValueClass[];
 };
 
 /** One execution of a query. */
 type Read<Result = unknown> = {
   readonly query: ReadQuery;
-  readonly load: () => Promise<Result>;
+  readonly load: Load<Result>;
   readonly options: QueryOptions;
   readonly record: StatementRecord;
   readonly begunAt: number;
@@ -79,6 +97,7 @@ export class QueryCache {
   readonly #options: QueryCacheOptions;
   readonly #writeWaitMs: number;
   readonly #kind: string;
+  readonly #ask: Ask;
   readonly #source: ItemSource<Uint8Array>;
   readonly #session: DatabaseSession;
   readonly #worker: WorkerStatus;
@@ -95,18 +114,19 @@ export class QueryCache {
     this.#options = options;
     this.#writeWaitMs = writeWaitMsOf(options) ?? defaultWriteWaitMs;
     this.#kind = parts.kind;
+    this.#ask = parts.ask;
     this.#source = new ItemSource(cache, { ...queriesSource, codec: asIs });
     this.#worker = new WorkerStatus(cache);
-    this.#session = new DatabaseSession(parts.ask);
+    this.#session = new DatabaseSession(parts.ask, parts.decoders);
     this.#codec = new ResultCodec(parts.classes ?? []);
-    this.#analyses = parts.inTransaction && new AnalysisCache(parts.ask, parts.inTransaction);
+    this.#analyses = parts.batch && new AnalysisCache(parts.ask, parts.batch, this.#worker);
     this.#records = statementRecords(cache);
     const invalidate = (tags: readonly string[]) => this.#invalidateTags(tags);
     this.#writes = new OwnWrites({ ask: parts.ask, worker: this.#worker, invalidate });
   }
 
   /** The result of a query: from the cache, or of `load`, which asks the database. */
-  async read<Result>(query: ReadQuery, load: () => Promise<Result>): Promise<Result> {
+  async read<Result>(query: ReadQuery, load: Load<Result>): Promise<Result> {
     const own = chosen.getStore();
     const options = own === undefined ? this.#options : { ...this.#options, ...own };
     const record = this.#records.get(query.statement ?? query.name);
@@ -123,7 +143,7 @@ export class QueryCache {
       if (writes.length > 0) await this.committed(writes);
       return result;
     } catch (error) {
-      this.mayHaveCommitted(writes);
+      if (!wasNeverSent(error)) this.mayHaveCommitted(writes);
       throw error;
     }
   }
@@ -141,6 +161,12 @@ export class QueryCache {
   /** For writes that nobody waits for, such as those whose response was lost. */
   mayHaveCommitted(writes: readonly Write[]): void {
     void this.#writes.committed(writes, 0);
+  }
+
+  /** Call it for each query that reaches the database without {@link read}. */
+  readDirectly({ name, reads }: Pick<ReadQuery, "name" | "reads">): void {
+    const names = reads?.map(({ table }) => truncated(table)) ?? classify(name).names;
+    noteAccess(this.#writes.database, names);
   }
 
   /** Call it for each statement: one that changes the settings of a connection ends all caching. */
@@ -210,9 +236,11 @@ export class QueryCache {
     }
     this.#items ??= await this.#source.items().catch(() => undefined);
     if (this.#items === undefined) return "the cache cannot be reached";
+    if (facts.isReplica) this.#worker.hint(standbyReadersKey(facts.database), read.begunAt);
     const { schemaVersion } = this.#worker.board;
     const pending = this.#analysisOf(read.query, facts, this.#worker.board);
     const analysis = pending instanceof Promise ? await pending : pending;
+    if (analysis === busyReason || analysis === behindReason) return analysis;
     if (typeof analysis === "string") return this.warn(analysis);
     if (pending instanceof Promise) await this.#worker.refresh(facts.database);
     // The heartbeat vouches only for the latest board.
@@ -250,14 +278,22 @@ export class QueryCache {
 
   async #cached<Result>(read: Read<Result>, plan: Plan): Promise<Result> {
     const { query, load, record } = read;
-    let own: Promise<Result> | undefined;
+    let own: Promise<Loaded<Result>> | undefined;
     let loadMs = 0;
-    const loader = async (): Promise<Uint8Array> => {
+    let { tags } = plan;
+    let reason: string | undefined;
+    const loader: Loader<Uint8Array> = async ({ setTags }) => {
       const startedAt = performance.now();
-      own = load();
-      const result = await own;
+      own = loadQuery(load, plan, { ask: this.#ask, worker: this.#worker });
+      const loaded = await own;
       loadMs = performance.now() - startedAt;
-      return this.#codec.encode(result);
+      if (loaded.tags === undefined) {
+        reason = behindReason;
+        throw new DeclinedLoad(reason);
+      }
+      tags = loaded.tags;
+      setTags(tags);
+      return this.#codec.encode(loaded.result);
     };
     let stored: Uint8Array | undefined;
     try {
@@ -270,12 +306,12 @@ export class QueryCache {
     }
     if (own === undefined && stored !== undefined) return this.#hit(read, plan, stored);
     // Another caller's error is not passed on: that caller may have cancelled its query.
-    const result = own ?? load();
+    const result = own?.then((loaded) => loaded.result) ?? load();
     const isAway = await result.then(() => false, isDatabaseAway);
     // What was stored has expired, and is within its grace.
     if (isAway && stored !== undefined) return this.#hit(read, plan, stored, unreachable);
     record.miss(plan.key, loadMs, performance.now());
-    this.#explain(read, { outcome: "miss", reason: undefined, tags: plan.tags });
+    this.#explain(read, { outcome: "miss", reason, tags });
     return result;
   }
 
@@ -286,6 +322,9 @@ export class QueryCache {
       return await this.#bypass(read, reason);
     } catch (error) {
       if (!isDatabaseAway(error)) throw error;
+      const { board, heartbeatAt } = this.#worker;
+      const hasGrace = Number.parseFloat(`${read.options.grace}`) > 0;
+      if (!hasGrace && wasAccessed(plan, board?.views ?? {}, heartbeatAt)) throw error;
       // Unlike a plain read, a failing load returns an expired result within its grace.
       const fail = () => Promise.reject(error);
       const stored = await this.#getOrLoad(read, plan, fail)?.catch(() => undefined);
@@ -296,10 +335,10 @@ export class QueryCache {
 
   #getOrLoad(
     { options: { ttl, grace } }: Read,
-    { key, tags }: Plan,
-    loader: () => Promise<Uint8Array>,
+    { key }: Plan,
+    loader: Loader<Uint8Array>,
   ): Promise<Uint8Array | undefined> | undefined {
-    const options = { ttl, grace, tags, hardTimeout: loadMsMax, waitOnce: true };
+    const options = { ttl, grace, hardTimeout: loadMsMax, waitOnce: true };
     return this.#items?.getOrLoad(key, loader, options);
   }
 
@@ -309,13 +348,17 @@ export class QueryCache {
     return this.#codec.decode(stored) as Result;
   }
 
-  #bypass<Result>(read: Read<Result>, reason: string): Promise<Result> {
-    const result = read.load();
+  async #bypass<Result>(read: Read<Result>, reason: string): Promise<Result> {
     read.record.bypassed(reason);
-    if ((read.options.explain ?? this.#options.explain) === undefined) return result;
-    const done = () => this.#explain(read, { outcome: "database", reason, tags: [] });
-    result.then(done, done);
-    return result;
+    try {
+      const result = await read.load();
+      this.readDirectly(read.query);
+      const { tables } = read.options;
+      if (tables !== undefined) noteAccess(this.#writes.database, tables.map(bareName));
+      return result;
+    } finally {
+      this.#explain(read, { outcome: "database", reason, tags: [] });
+    }
   }
 
   #forgo({ name }: ReadQuery, { message }: Unkeepable): void {

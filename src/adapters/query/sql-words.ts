@@ -67,6 +67,8 @@ export type Classification = {
   /** undefined = it changes nothing. */
   readonly write: Write | undefined;
   readonly unknownCalls: readonly string[];
+  /** Includes the tables and views that such a query names. */
+  readonly names: readonly string[];
   readonly mayChangeSettings: boolean;
 };
 
@@ -80,6 +82,7 @@ const classifications = new TextMap((text): Classification => {
     bypass: isQuestion ? (unreadableIn(text) ?? changingIn(text)) : undefined,
     write: writes ? { tables: targetOf(text), calls, redefines: redefinedBy(text) } : byCalls,
     unknownCalls: calls,
+    names: isQuestion ? namesIn(text) : [],
     mayChangeSettings: changesSettings(text, false),
   };
 });
@@ -115,6 +118,11 @@ function redefinedBy(text: string): Write["redefines"] {
   const has = (command: string): boolean => new RegExp(start + command, "i").test(words);
   if (has(String.raw`alter\s+(?:type|schema)\b[^;]*\brename\b`)) return "any";
   if (!has(String.raw`(?:alter|drop|truncate|create\s+(?:or|policy))\b`)) return undefined;
+  return namesIn(text);
+}
+
+/** Every word that may be an identifier. */
+export function namesIn(text: string): string[] {
   return [...new Set(withoutComments(text).match(new RegExp(anyName, "gi"))?.map(identifierOf))];
 }
 
@@ -205,9 +213,8 @@ export function mayWrite(text: string): boolean {
   // Rows that are locked stay what they are.
   const words = wordsOf(text).replace(/\bfor\s+(?:no\s+key\s+)?update\b/gi, "");
   if (!/^[\s(]*(?:select|with|values|table|show)\b/i.test(words)) {
-    return !/^\s*(?:begin|start|commit|end|rollback|savepoint|release|set)\b[^;]*;?\s*$/i.test(
-      words,
-    );
+    const control = /^\s*(?:begin|start|commit|end|rollback|savepoint|release|(?:re)?set)\b/i;
+    return !control.test(words) || /;\s*\S/.test(words);
   }
   return /\b(?:insert|update|delete|merge|into)\b|;\s*\S/i.test(words);
 }
@@ -223,9 +230,30 @@ export function endsWithCommit(text: string): boolean {
   return commit.test(wordsOf(text).replace(/\bbegin\s+atomic\b.*\bend\b/is, ""));
 }
 
-/** Whether a statement leaves its connection with other settings than before. */
-export function changesSettings(text: string, isInTransaction: boolean): boolean {
-  if (!/set|discard|temp/i.test(text)) return false;
+/** Settings for limits, planning, durability and logging, which cannot change a query's rows. */
+const neutralSetting = String.raw`\w+_timeout \w*work_mem hash_mem_multiplier temp_buffers
+  temp_file_limit enable_\w+ \w+_cost \w+_collapse_limit effective_\w+ max_parallel_\w+ jit\w*
+  plan_cache_mode synchronous_commit application_name client_min_messages log_\w+ tcp_\w+`
+  .split(/\s+/)
+  .join("|");
+const neutralCommands = new RegExp(
+  String.raw`\b(?:re)?set\s+(?:session\s+)?("?)(?:${neutralSetting})\1` +
+    String.raw`(?=\s*(?:[=;]|$)|\s+to\b)`,
+  "gi",
+);
+const neutralCalls = new RegExp(
+  String.raw`\bset_config(?="?\s*\(\s*'(?:${neutralSetting})'(?:::text)?\s*,)`,
+  "gi",
+);
+
+function withoutNeutralSettings(text: string): string {
+  return text.replace(neutralCommands, "neutral").replace(neutralCalls, "neutral");
+}
+
+/** Whether a statement leaves its connection with settings that may change results. */
+export function changesSettings(statement: string, isInTransaction: boolean): boolean {
+  if (!/set|discard|temp/i.test(statement)) return false;
+  const text = withoutNeutralSettings(statement);
   const words = wordsOf(text);
   const isSet = /(?:^|;)\s*(?:set\s+(?!\s|local\b|transaction\b|constraints\b)|reset\b|discard\b)/i;
   if (isSet.test(words)) return true;
@@ -248,7 +276,9 @@ export const setCommand = [
 
 /** Whether the body of a function or DO block changes a setting beyond its transaction. */
 export function codeChangesSettings(code: string): boolean {
-  return new RegExp(setCommand, "i").test(code) || hasLastingSetConfig(code);
+  return (
+    new RegExp(setCommand, "i").test(code) || hasLastingSetConfig(withoutNeutralSettings(code))
+  );
 }
 
 /** A `set_config` ends with the transaction only if its third argument is literally true. */

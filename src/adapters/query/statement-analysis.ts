@@ -2,26 +2,22 @@
 // without running it. The locks that this takes name every table and view, and the plan shows the
 // conditions and function calls after views and policies have been expanded.
 
-import { type KeyKind, keyKindSql, type QueryBoard, tableName } from "../../sdk/query-board.js";
-import { type Ask, firstUserOid } from "./database-session.js";
-import {
-  type Filters,
-  nodesOf,
-  PlanFilters,
-  type PlanNode,
-  parameterOffset,
-} from "./plan-filters.js";
-import type { TableUse } from "./query-types.js";
-import { callsIn, changingIn, isSafeCall, shiftParameters } from "./sql-words.js";
-
-/** Runs `work` in a transaction on one of the application's connections. */
-export type InTransaction = <Result>(work: (ask: Ask) => Promise<Result>) => Promise<Result>;
+import { type QueryBoard, tableName } from "../../sdk/query-board.js";
+import { type Ask, type Batch, firstUserOid } from "./database-session.js";
+import { type Explanation, explain } from "./explain-statement.js";
+import { type Filters, nodesOf, PlanFilters, type PlanNode } from "./plan-filters.js";
+import type { Join, TableUse } from "./query-types.js";
+import { callsIn, changingIn, isSafeCall, namesIn } from "./sql-words.js";
 
 type Scan = {
   readonly schema: string;
   readonly table: string;
   readonly filters?: Filters | undefined;
+  readonly joins?: readonly Join<Scan>[];
 };
+
+/** How many joins are followed from a row that is selected by key. */
+const joinsMax = 3;
 
 export type Analysis = {
   readonly scans: readonly Scan[];
@@ -32,64 +28,6 @@ export type Analysis = {
   /** Why the result may change even if no row does. */
   readonly bypass: string | undefined;
 };
-
-type Relation = {
-  readonly schema: string;
-  readonly table: string;
-  /** The table at the top of its partition tree. */
-  readonly root: { readonly schema: string; readonly table: string } | null;
-  readonly kinds: Readonly<Record<string, KeyKind | null>> | null;
-  readonly view: { readonly version: string; readonly hasColumnAliases: boolean } | null;
-};
-type Explanation = {
-  readonly error?: string;
-  readonly plan: readonly [{ readonly Plan: PlanNode }];
-  readonly parameters: readonly string[] | null;
-  readonly relations: readonly Relation[] | null;
-  /** Plans do not show that a comparison has a COLLATE clause. */
-  readonly hasLooseCollations: boolean;
-};
-
-/** With these, the plan scans every partition and has all of a scan's conditions in its filter. */
-const disabledSettings = `jit constraint_exclusion enable_partition_pruning enable_indexscan
-  enable_indexonlyscan enable_bitmapscan enable_tidscan`.split(/\s+/);
-
-const lockedRelations = `SELECT nspname AS schema, relname AS "table",
-    (SELECT json_build_object('schema', s.nspname, 'table', r.relname) FROM pg_class r
-      JOIN pg_namespace s ON s.oid = r.relnamespace WHERE r.oid = pg_partition_root(c.oid)) AS root,
-    (SELECT json_object_agg(attname, ${keyKindSql}) FROM pg_attribute
-      WHERE attrelid = c.oid AND attnum > 0) AS kinds,
-    (SELECT json_build_object('version', left(md5(ev_action::text), 8),
-        'hasColumnAliases', ev_action::text ~ ':alias [{]ALIAS [^}]*:colnames [(]')
-      FROM pg_rewrite WHERE ev_class = c.oid AND ev_type = '1' AND relkind = 'v') AS view
-  FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
-  WHERE relkind NOT IN ('i', 'I', 't', 'c') AND c.oid = ANY (ARRAY(SELECT relation FROM pg_locks
-    WHERE pid = pg_backend_pid() AND relation >= ${firstUserOid}))`;
-
-// A DO block has neither parameters nor a result, so a transaction-local setting carries both.
-// It catches errors, so that they are not logged and the prepared statement is always removed.
-const deallocate = `IF EXISTS (SELECT FROM pg_prepared_statements WHERE name = 'holdfast_analysis')
-  THEN DEALLOCATE holdfast_analysis; END IF`;
-const explainBlock = `DO $$ DECLARE plan json; types text[]; result json; BEGIN
-  SET LOCAL transaction_read_only = on; SET LOCAL lock_timeout = '1s';
-  ${deallocate};
-  BEGIN
-    SET LOCAL plan_cache_mode = force_generic_plan; SET LOCAL max_parallel_workers_per_gather = 0;
-    ${disabledSettings.map((name) => `SET LOCAL ${name} = off;`).join(" ")}
-    EXECUTE format('PREPARE holdfast_analysis (bool%s) AS %s',
-      repeat(', bool', ${parameterOffset - 1}), current_setting('holdfast.analysis'));
-    types := (SELECT parameter_types FROM pg_prepared_statements WHERE name = 'holdfast_analysis');
-    EXECUTE format('EXPLAIN (VERBOSE, COSTS OFF, FORMAT JSON) EXECUTE holdfast_analysis (NULL%s)',
-      repeat(', NULL', cardinality(types) - 1)) INTO plan;
-    SET LOCAL enable_indexscan = on;
-    result := json_build_object('plan', plan, 'parameters', types[${parameterOffset + 1}:],
-      'relations', (SELECT json_agg(r) FROM (${lockedRelations}) r),
-      'hasLooseCollations', EXISTS (SELECT FROM pg_collation WHERE NOT collisdeterministic));
-  EXCEPTION WHEN OTHERS THEN result := json_build_object('error', SQLERRM);
-  END;
-  ${deallocate};
-  PERFORM set_config('holdfast.analysis', result::text, true);
-END $$`;
 
 /**
  * The named functions that are not immutable, and all of the database's own operators and casts.
@@ -114,23 +52,14 @@ const knownNodes = new Set(
   Aggregate, WindowAgg, Unique, SetOp, Limit`.split(/,\s+/),
 );
 
-/**
- * @param ask runs SQL in a transaction that has done nothing else
- * @returns the analysis, or why there is none for now
- */
+/** Returns the analysis, or why there is none for now. */
 export async function analyze(
   sql: string,
   board: QueryBoard,
-  ask: Ask,
+  { ask, batch }: { readonly ask: Ask; readonly batch: Batch },
 ): Promise<Analysis | string> {
-  const statement = shiftParameters(sql, parameterOffset);
-  await ask("SELECT set_config('holdfast.analysis', $1, true) IS NULL AS ignored", [statement]);
-  await ask(explainBlock);
-  const [row] = await ask("SELECT current_setting('holdfast.analysis') AS result");
-  const explanation = JSON.parse(`${row?.["result"]}`) as Explanation;
-  if (explanation.error !== undefined) {
-    return `PostgreSQL cannot plan it: ${shiftParameters(explanation.error, -parameterOffset)}`;
-  }
+  const explanation = await explain(sql, batch);
+  if (typeof explanation === "string") return explanation;
   const views: string[] = [];
   for (const { schema, table, view } of explanation.relations ?? []) {
     const name = tableName(schema, table);
@@ -138,7 +67,8 @@ export async function analyze(
     if (board.views[name]?.version !== view.version) return `view ${name} was just redefined`;
     views.push(name);
   }
-  const nodes = nodesOf(explanation.plan[0].Plan);
+  const root = explanation.plan?.[0].Plan;
+  const nodes = root === undefined ? [] : nodesOf(root);
   const expressions = nodes.flatMap(expressionsOf).join(",\n");
   // The plan omits inlined functions and some clauses, such as LIMIT and VALUES.
   const viewCalls = views.flatMap((name) => board.views[name]?.calls ?? []);
@@ -148,14 +78,16 @@ export async function analyze(
     scans: scansOf(explanation, callsIn(sql), board),
     views: views.sort(),
     calls,
-    gap: await opaqueCodeIn(`${sql}\n${expressions}`, calls, ask),
+    gap:
+      (root ? undefined : await gapWithoutPlan(sql, explanation, ask)) ??
+      (await opaqueCodeIn(`${sql}\n${expressions}`, calls, ask)),
     bypass: unknown === undefined ? changingIn(expressions) : `its plan has a ${unknown} node`,
   };
 }
 
 /** The tables and rows that the statement reads with these parameters. */
 export function readsOf({ scans }: Analysis, values: readonly unknown[]): TableUse[] {
-  return scans.map(({ schema, table, filters = [] }) => {
+  const bind = ({ schema, table, filters = new Map(), joins }: Scan): TableUse => {
     const only = new Map<string, readonly unknown[]>();
     for (const [column, operands] of filters) {
       const bound = operands.flatMap((operand): unknown[] => {
@@ -167,8 +99,10 @@ export function readsOf({ scans }: Analysis, values: readonly unknown[]): TableU
       });
       only.set(column, bound);
     }
-    return { schema, table, only };
-  });
+    const joined = joins?.map((join) => ({ ...join, source: bind(join.source) }));
+    return { schema, table, only, joins: joined };
+  };
+  return scans.map(bind);
 }
 
 function expressionsOf(node: PlanNode): string[] {
@@ -176,6 +110,22 @@ function expressionsOf(node: PlanNode): string[] {
     .filter(([field]) => /Output|Filter|Cond|Key|Call|Window/.test(field))
     .flatMap(([, value]): unknown => value)
     .filter((value) => typeof value === "string");
+}
+
+/** Without a plan, the locks still name all tables, unless the text may hide code or tables. */
+async function gapWithoutPlan(
+  sql: string,
+  { relations }: Explanation,
+  ask: Ask,
+): Promise<string | undefined> {
+  const names = namesIn(sql);
+  // Casts can be implicit, and `row.name` can call a function.
+  const code = await ask(opaqueCodeQuery, [JSON.stringify(names)]);
+  const mayHide =
+    code.some(({ kind, own }) => own === "true" && kind !== "operator") ||
+    relations?.some(({ view, hasChildren }) => view !== null || hasChildren) ||
+    names.some((name) => /^(?:pg_|information_schema$)/.test(name));
+  return mayHide ? "it reads too many partitions for a complete analysis" : undefined;
 }
 
 async function opaqueCodeIn(
@@ -197,7 +147,7 @@ async function opaqueCodeIn(
 
 /** @param calls the names that precede a parenthesis in the statement */
 function scansOf(explanation: Explanation, calls: readonly string[], board: QueryBoard): Scan[] {
-  const [{ Plan: root }] = explanation.plan;
+  const root = explanation.plan?.[0].Plan ?? { "Node Type": "Result" };
   const relations = explanation.relations ?? [];
   const byName = new Map(relations.map((one) => [tableName(one.schema, one.table), one]));
   const nodes = nodesOf(root).filter((node) => node["Relation Name"] !== undefined);
@@ -218,12 +168,15 @@ function scansOf(explanation: Explanation, calls: readonly string[], board: Quer
     const isTracked = typeof board.tables[name] === "object";
     return (isTracked ? undefined : byName.get(name)?.root) ?? { schema, table };
   };
-  const scans = nodes.map((node): Scan => {
-    return {
-      ...trackedAs(`${node.Schema}`, `${node["Relation Name"]}`),
-      filters: filters.of(node),
-    };
-  });
+  const scanOf = (node: PlanNode, path: readonly PlanNode[]): Scan => {
+    const joins = (path.length > joinsMax ? [] : filters.joinsOf(node))
+      .filter(({ source }) => !path.includes(source))
+      .map((join) => ({ ...join, source: scanOf(join.source, [...path, join.source]) }))
+      .filter(({ source }) => source.filters !== undefined || source.joins?.length);
+    const table = trackedAs(`${node.Schema}`, `${node["Relation Name"]}`);
+    return { ...table, filters: filters.of(node), joins };
+  };
+  const scans = nodes.map((node) => scanOf(node, [node]));
   // The planner may have removed a table because of a constraint that can be dropped later.
   for (const relation of relations.filter(({ view }) => view === null)) {
     const { schema, table } = trackedAs(relation.schema, relation.table);
@@ -231,8 +184,8 @@ function scansOf(explanation: Explanation, calls: readonly string[], board: Quer
     if (!isScanned) scans.push({ schema, table });
   }
   // Partitions repeat their table, and the order must not depend on the planner's choices.
-  const distinct = new Map(
-    scans.map((one) => [JSON.stringify([one.schema, one.table, ...(one.filters ?? [])]), one]),
-  );
+  const textOf = (scan: Scan): string =>
+    JSON.stringify(scan, (_name, value) => (value instanceof Map ? [...value] : value));
+  const distinct = new Map(scans.map((one) => [textOf(one), one]));
   return [...distinct.keys()].sort().flatMap((key) => distinct.get(key) ?? []);
 }

@@ -13,6 +13,7 @@ import { lookAt } from "../catalogue.js";
 import { connectionTo, type Database, textSettings } from "../database.js";
 import type { OriginSettings } from "../origin-options.js";
 import { loadPg, loadReplication, type Replication } from "../packages.js";
+import { decodeExactly } from "./exact-text.js";
 import { FeedDriver } from "./feed-driver.js";
 import { leaveSlot } from "./left-slot.js";
 import { type LoggedTables, loggedTables, skipped, tellFeed } from "./log-messages.js";
@@ -166,6 +167,7 @@ class LogStream {
       }
     }
     const follower = new Follower({ protoVersion: 1, publicationNames: [settings.publication] });
+    decodeExactly(follower);
     const over = new AbortController();
     try {
       await new Promise<void>((resolve, reject) => {
@@ -207,7 +209,8 @@ class LogStream {
       snapshot: () => database.snapshot(),
       replicas: replicas.length,
       replayed: (replica) => this.#replayedBy(replica),
-      invalidate: queries === undefined ? invalidate : (batch, end) => queries.send(batch, end),
+      invalidate:
+        queries === undefined ? invalidate : (batch, end) => queries.send(batch, feed.barrier, end),
       countItems,
       confirm: (position) => this.#confirm(position),
       ping: () => this.#tell(undefined, true),
@@ -242,7 +245,10 @@ class LogStream {
         const positions = await Promise.all(replicas.map((_one, at) => this.#replayedBy(at)));
         return positions.every((one) => one !== undefined && one >= position);
       },
-      clear: (doubtful) => clear(doubtful, signal),
+      clear: async (doubtful) => {
+        await this.#parts.queries?.raiseWatermark();
+        await clear(doubtful, signal);
+      },
       queried: (table) => this.#parts.queries?.board.tagsOf(table) ?? [],
       onFollowing: (gap) => onFollowing(feed, gap),
       onSettled: (present) => void this.#parts.queries?.board.following(present),

@@ -26,6 +26,8 @@ export type QueryHeartbeatParts = {
   /** undefined while a schema change is being handled. */
   readonly board: () => QueryBoard | undefined;
   readonly invalidated: () => LogPosition;
+  /** Awaited before readers may use a board with other contents. */
+  readonly onNewBoard?: (board: QueryBoard) => Promise<void>;
   readonly createNamespace: () => Promise<unknown>;
   /** Called after each attempt; with undefined if it succeeded. */
   readonly onError: (error: unknown) => void;
@@ -36,8 +38,9 @@ export type QueryHeartbeatParts = {
 export const boardTtlMs = 3000;
 const boardRenewalMs = 1500;
 /** Readers of a standby see only what it has replayed, however far the primary is ahead. */
-const visibleEndQuery = `SELECT pg_is_in_recovery() AS "isStandby", CASE WHEN pg_is_in_recovery()
-  THEN pg_last_wal_replay_lsn()::text ELSE (${walEndQuery}) END AS at`;
+export const visibleEndQuery = `SELECT pg_is_in_recovery() AS "isStandby",
+  CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn()::text
+  ELSE (${walEndQuery}) END AS at`;
 const pollMs = 10;
 const flushAfterMs = 50;
 /** Overrides the namespace's settings, which are meant for results. */
@@ -111,6 +114,7 @@ export class QueryHeartbeat {
     const key = boardKey(databaseId);
     const options = { ttl: `${Math.max(boardTtlMs, this.#parts.maxStalenessMs)}ms`, signal };
     const write = () => items.set(key, board, { ...options, ...exactTtl });
+    const isNew = board.id !== this.#publishedId;
     this.#publishedId = undefined;
     try {
       await write();
@@ -119,6 +123,7 @@ export class QueryHeartbeat {
       await createNamespace();
       await write();
     }
+    if (isNew) await this.#parts.onNewBoard?.(board);
     this.#publishedId = board.id;
     this.#renewAt = performance.now() + boardRenewalMs;
   }

@@ -3,24 +3,29 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import type { ChangeFeed } from "../../changes/change-feed.js";
-import { type LogPosition, positionText } from "../../changes/log-position.js";
+import { type LogPosition, logPosition, positionText } from "../../changes/log-position.js";
 import { Targets } from "../../changes/targets.js";
 import type { CacheClient } from "../../sdk/cache-client.js";
 import { json } from "../../sdk/codec.js";
 import type { NamespaceClient } from "../../sdk/namespace-client.js";
 import {
+  type QueryBoard as Board,
   databaseIdQuery,
+  heartbeatKey,
   positionKey,
   queriesName,
   readersKey,
+  standbyReadersKey,
   tableWideTags,
+  watermarkKey,
   writersKey,
 } from "../../sdk/query-board.js";
 import { type Database, databaseTrouble } from "../database.js";
 import type { OriginSettings } from "../origin-options.js";
 import { NearConfirmation } from "./near-confirmation.js";
 import { QueryBoard, tableOfFeedNamespace } from "./query-board.js";
-import { boardTtlMs, QueryHeartbeat } from "./query-heartbeat.js";
+import { boardTtlMs, QueryHeartbeat, visibleEndQuery } from "./query-heartbeat.js";
+import { QueryWatermark } from "./query-watermark.js";
 import { UnreadTables } from "./unread-tables.js";
 
 export type QueryInvalidatorParts = {
@@ -35,12 +40,8 @@ export type QueryInvalidatorParts = {
 };
 
 const reviewMs = 1000;
-/**
- * The least time between two updates of the position. Changes to unread tables advance it too, so
- * it is short only if a writer probably waits.
- */
-const positionIntervalMs = { afterInvalidation: 2, withWriters: 10, otherwise: 200 };
-const afterInvalidationMs = 20;
+/** Unrelated WAL advances the position too. While no writer waits, it is published this rarely. */
+const idleIntervalMs = 200;
 
 export class QueryInvalidator implements Disposable {
   readonly board: QueryBoard;
@@ -49,6 +50,7 @@ export class QueryInvalidator implements Disposable {
   readonly #items: NamespaceClient<unknown>;
   readonly #unread: UnreadTables;
   readonly #near: NearConfirmation;
+  readonly #watermark: QueryWatermark;
   readonly #end = new AbortController();
   /** Up to here, the in-sync replicas have applied all invalidations. */
   #invalidated: LogPosition = 0n;
@@ -58,10 +60,13 @@ export class QueryInvalidator implements Disposable {
   #publishedAt = 0;
   #timer: NodeJS.Timeout | undefined;
   #isStarted = false;
+  #hasTakenOver = false;
   #isPublishing = false;
-  #hasNewInvalidations = false;
+  /** Until then, a writer may be waiting whose hint no review has seen yet. */
   #urgentUntil = 0;
   #hasWriters = false;
+  #hasStandbyReaders = false;
+  #hasReplicas = false;
 
   private constructor(parts: QueryInvalidatorParts, id: string) {
     const { client, settings } = parts;
@@ -72,6 +77,22 @@ export class QueryInvalidator implements Disposable {
     // A heartbeat's TTL starts when it arrives, which may take as long again.
     this.#unread = new UnreadTables(Math.max(boardTtlMs, 2 * settings.maxStalenessMs));
     this.board = new QueryBoard({ ...parts, databaseId: id, unread: this.#unread });
+    const key = watermarkKey(id);
+    const remove = (): Promise<void> => {
+      const targets = new Targets();
+      targets.addKey(queriesName, key);
+      return parts.invalidate(targets, signal);
+    };
+    const isNeeded = (): boolean => this.#hasStandbyReaders || this.#hasReplicas;
+    const { epoch } = this.board;
+    this.#watermark = new QueryWatermark({
+      items: this.#items,
+      key,
+      epoch,
+      isNeeded,
+      remove,
+      signal,
+    });
     this.#near = new NearConfirmation({
       invalidate: (tags, timeoutMs) =>
         this.#items.invalidateTags(tags, { wait: "all", local: true, timeoutMs, signal }),
@@ -92,8 +113,9 @@ export class QueryInvalidator implements Disposable {
   /**
    * Sends a batch of the feed. Changes to paused tables are dropped only here, once they are
    * visible, so a result that is loaded after the pause includes them.
+   * @param end a position after all its commits
    */
-  async send(batch: Targets, signal: AbortSignal): Promise<void> {
+  async send(batch: Targets, end: LogPosition, signal: AbortSignal): Promise<void> {
     const [mapped, tags] = [new Targets(), [] as string[]];
     for (const [namespace, targets] of batch.entries()) {
       const table = tableOfFeedNamespace(namespace);
@@ -102,14 +124,23 @@ export class QueryInvalidator implements Disposable {
         tags.push(...(targets.isWhole ? tableWideTags(this.#id, table) : targets.tags));
       }
     }
-    await Promise.all([this.#parts.invalidate(mapped, signal), this.#sendTags(tags, signal)]);
+    await Promise.all([this.#parts.invalidate(mapped, signal), this.#sendTags(tags, end, signal)]);
+  }
+
+  /**
+   * Raises the watermark to the end of the WAL, for what no batch covers: schema changes, changes
+   * to paused tables, and those before this worker started.
+   */
+  async raiseWatermark(): Promise<void> {
+    const [row] = await this.#parts.database.rows<{ at: string }>(visibleEndQuery);
+    await this.#watermark.raise(logPosition(`${row?.at}`));
   }
 
   /** Call whenever the feed may have advanced. Only the worker that holds the slot has one. */
   advanced(feed: ChangeFeed): void {
     if (!this.#isStarted) this.#start();
     this.#invalidated = feed.invalidated;
-    this.#near.invalidated(feed.invalidated);
+    if (this.#hasTakenOver) this.#near.invalidated(feed.invalidated);
   }
 
   [Symbol.dispose](): void {
@@ -127,6 +158,7 @@ export class QueryInvalidator implements Disposable {
       maxStalenessMs: settings.maxStalenessMs,
       board: () => this.board.current(),
       invalidated: () => this.#invalidated,
+      onNewBoard: (board) => this.#prepareFor(board),
       createNamespace: () => client.admin.createNamespace(queriesName, {}),
       onError: (error) => {
         const reason = `query caching is unavailable: ${databaseTrouble(error)}`;
@@ -136,15 +168,35 @@ export class QueryInvalidator implements Disposable {
     }).run();
   }
 
-  async #sendTags(tags: readonly string[], signal: AbortSignal): Promise<void> {
+  async #prepareFor({ tables, hasReplicas }: Board): Promise<void> {
+    this.#hasReplicas = hasReplicas;
+    const { signal } = this.#end;
+    await this.raiseWatermark();
+    // The namespace may not have existed before.
+    await this.#watermark.renew();
+    if (this.#hasTakenOver) return;
+    // Readers may still use the last worker's results, and changes had no column tags until the
+    // board was built. So writers get no position before those results are gone.
+    const options = { readMode: "linearizable", signal } as const;
+    if ((await this.#items.get(heartbeatKey(this.#id), options)) !== undefined) {
+      const tracked = Object.keys(tables).filter((name) => typeof tables[name] === "object");
+      const tags = tracked.flatMap((table) => tableWideTags(this.#id, table));
+      await this.#sendTags(tags, this.#invalidated, signal);
+    }
+    this.#hasTakenOver = true;
+    this.#near.invalidated(this.#invalidated);
+  }
+
+  async #sendTags(tags: readonly string[], end: LogPosition, signal: AbortSignal): Promise<void> {
     if (tags.length === 0) return;
+    await this.#watermark.raise(end);
     const targets = new Targets();
     await this.#near.send(tags, () => {
       for (const tag of tags) targets.addTag(queriesName, tag);
       return this.#parts.invalidate(targets, signal);
     });
     if (targets.size === 0) this.#parts.onInvalidated(tags.length);
-    this.#hasNewInvalidations = true;
+    this.#urgentUntil = performance.now() + idleIntervalMs;
   }
 
   async #reviewRegularly(): Promise<void> {
@@ -162,9 +214,15 @@ export class QueryInvalidator implements Disposable {
     this.#published = 0n;
     void this.#publishPosition();
     const tables = this.#unread.candidates();
-    const keys = [writersKey(this.#id), ...tables.map((table) => readersKey(this.#id, table))];
-    const [writers, ...readers] = await this.#items.getMany(keys, { signal });
+    const keys = [
+      writersKey(this.#id),
+      standbyReadersKey(this.#id),
+      ...tables.map((table) => readersKey(this.#id, table)),
+    ];
+    const [writers, standbyReaders, ...readers] = await this.#items.getMany(keys, { signal });
     this.#hasWriters = writers !== undefined;
+    this.#hasStandbyReaders = standbyReaders !== undefined;
+    this.#watermark.renew().catch(() => undefined);
     const unread = new Set(tables.filter((_table, at) => readers[at] === undefined));
     const changed = this.#unread.review(unread, performance.now());
     if (changed.length > 0) this.board.statesChanged();
@@ -176,18 +234,15 @@ export class QueryInvalidator implements Disposable {
 
   #confirm(position: LogPosition): void {
     this.#confirmed = position;
-    if (this.#hasNewInvalidations) this.#urgentUntil = performance.now() + afterInvalidationMs;
-    if (position >= this.#invalidated) this.#hasNewInvalidations = false;
     void this.#publishPosition();
   }
 
   async #publishPosition(): Promise<void> {
     const { signal } = this.#end;
     if (this.#isPublishing || signal.aborted || this.#published >= this.#confirmed) return;
-    const { afterInvalidation, withWriters, otherwise } = positionIntervalMs;
-    const usualMs = this.#hasWriters ? withWriters : otherwise;
-    const intervalMs = this.#publishedAt < this.#urgentUntil ? afterInvalidation : usualMs;
-    const waitMs = this.#publishedAt + intervalMs - performance.now();
+    const now = performance.now();
+    const isAwaited = this.#hasWriters || now < this.#urgentUntil;
+    const waitMs = isAwaited ? 0 : this.#publishedAt + idleIntervalMs - now;
     clearTimeout(this.#timer);
     if (waitMs > 0) {
       this.#timer = setTimeout(() => void this.#publishPosition(), waitMs).unref();
