@@ -1,8 +1,18 @@
 // A broken invariant of the protocol, found by a checker of the suite.
 
+/** The rules of the checkers in protocols/checkers. */
+export type ProtocolRule =
+  | "conservation"
+  | "order"
+  | "convergence"
+  | "loss"
+  | "recovery"
+  | "health";
+
 /** An invariant of PROTOCOL §10, or a checker of histories. */
 export type InvariantName =
   | `I${number}`
+  | ProtocolRule
   | "linearizability"
   | "version-order"
   | "counter"
