@@ -1,9 +1,10 @@
 // The command line of the suite, `npm run chaos`: reads the options and runs the requested command.
 
 import { type Options, readOptions, UsageError, usage } from "./command/options.js";
+import { type CommandResult, finish } from "./command/print.js";
 import { HistoryFileError } from "./history-file.js";
 import { defaultScenario, simScenarios, type World } from "./scenarios/registry.js";
-import { scenarioOf, scenarios } from "./scenarios/scenarios.js";
+import { protocolScenario, scenarioOf, scenarios, seedsPerCycle } from "./scenarios/scenarios.js";
 
 async function main(): Promise<number> {
   const options = readOptions(process.argv.slice(2));
@@ -40,18 +41,28 @@ async function run(options: Options): Promise<number> {
   if (!names.includes(scenario)) {
     throw new UsageError(`--scenario must be one of ${names.join(", ")}, not "${scenario}"`);
   }
+  if (scenario === protocolScenario.name) return finish(await protocols(options), options.json);
   if (options.world === "live") {
     const { liveCommand } = await import("./command/live-command.js");
     return liveCommand(options, scenario);
   }
   const { simCommand } = await import("./command/sim-command.js");
-  return simCommand(options, scenario, stopOnInterrupt());
+  const sim = await simCommand(options, scenario, stopOnInterrupt());
+  if (!options.bothWorlds || sim.code === 130) return finish(sim, options.json);
+  const live = await protocols({ ...options, seeds: seedsPerCycle });
+  const summary = { ...sim.summary, live: live.summary };
+  return finish({ code: Math.max(sim.code, live.code), summary }, options.json);
+}
+
+async function protocols(options: Options): Promise<CommandResult> {
+  const { protocolsCommand } = await import("./command/protocols-command.js");
+  return protocolsCommand(options);
 }
 
 type Listed = { readonly name: string; readonly summary: string };
 
 function scenariosOf(world: World): readonly Listed[] {
-  return world === "sim" ? simScenarios() : scenarios;
+  return world === "sim" ? simScenarios() : [...scenarios, protocolScenario];
 }
 
 function listText(rows: readonly Listed[]): string {

@@ -6,6 +6,7 @@ import { killedBy, type Trial } from "../mutants/judge.js";
 import { directedSeeds, swarm } from "../mutants/mutant.js";
 import { runScenario } from "../scenarios/run-scenario.js";
 import { readOptions, seedsFrom } from "./options.js";
+import { finish } from "./print.js";
 import { simCommand } from "./sim-command.js";
 
 const [names = "", ...args] = process.argv.slice(2);
@@ -41,9 +42,10 @@ function search(): Trial & { readonly runs: number; readonly isCaught: boolean }
 }
 
 const { scenario, seed, runs, isCaught } = search();
-const code = await simCommand({ ...options, firstSeed: seed, seeds: 1 }, scenario, {
+const result = await simCommand({ ...options, firstSeed: seed, seeds: 1 }, scenario, {
   aborted: false,
 });
+const code = finish(result, options.json);
 process.stderr.write(
   isCaught
     ? `the mutant was caught in run ${runs}: ${scenario}, seed ${seed}\n`

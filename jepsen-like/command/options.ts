@@ -2,17 +2,21 @@
 
 import { type ParseArgsConfig, parseArgs } from "node:util";
 import { type World, worlds } from "../scenarios/registry.js";
+import { protocolScenario, seedsPerCycle } from "../scenarios/scenarios.js";
 import { defaultBasePort, portsOfRuns } from "../world/live/reserved-ports.js";
 
 /** Printed for `--help` and after a wrong option. */
 export const usage = `usage: npm run chaos -- [options]      (npm run -s chaos: no banner by npm)
+Without options: 100 simulated seeds, then ${seedsPerCycle} seeds of the live scenario protocols.
   --world sim|live    simulated on a virtual clock, or real processes (default sim)
   --scenario NAME     which workload and faults (default swarm, live: register-insync)
   --list              print the scenarios of the world
-  --seeds N           sim: how many seeds to run (default 100)
+  --seeds N           sim and protocols: how many seeds to run (default 100 and ${seedsPerCycle})
   --first-seed N      where to begin, any 32-bit integer (default 1)
   --seed N            run this one seed
-  --minutes M         sim: stop after so long; live: how long faults go on (default 1)
+  --faults A,B        protocols: inject these faults instead of the seed's own
+  --minutes M         start no seed after so long; other live scenarios than protocols:
+                      how long faults go on (default 1)
   --base-port PORT    live: first of ${portsOfRuns} ports of all runs (default ${defaultBasePort})
   --history FILE      write the run's history as JSON lines; of many seeds, that of the first
                       that failed, else of the last
@@ -25,7 +29,8 @@ export const usage = `usage: npm run chaos -- [options]      (npm run -s chaos: 
   --plan FILE.json    run a plan, as the shrinker prints it
   --check FILE        check a history file, which may come from another tool
   --trace             print every event of the run (one seed)
-  --verbose           also print the coverage counters and the longest outage per fault
+  --verbose           also print the coverage counters and the longest outage per fault;
+                      protocols: the histories of expected failures
   --json              print one JSON object and nothing else
 `;
 
@@ -34,6 +39,10 @@ export type Task = "run" | "mutants" | "mutant" | "check" | "plan" | "list" | "h
 export type Options = {
   readonly task: Task;
   readonly world: World;
+  /** No option selects a run, so the protocol scenario follows the simulated seeds. */
+  readonly bothWorlds: boolean;
+  /** The names given to `--faults`. */
+  readonly faults: readonly string[] | undefined;
   /** `undefined`: the world's default. */
   readonly scenario: string | undefined;
   readonly firstSeed: number;
@@ -58,8 +67,9 @@ export class UsageError extends Error {
 }
 
 const config = {
-  world: { type: "string", default: "sim" },
+  world: { type: "string" },
   scenario: { type: "string" },
+  faults: { type: "string" },
   list: { type: "boolean", default: false },
   seeds: { type: "string" },
   "first-seed": { type: "string" },
@@ -82,8 +92,13 @@ const config = {
 export function readOptions(args: readonly string[]): Options {
   const values = parse(args);
   const { history, report, trace, json, scenario } = values;
-  const world = worlds.find((name) => name === values.world);
-  if (world === undefined) throw wrong("world", worlds.join(" or "), values.world);
+  const isProtocols = scenario === protocolScenario.name;
+  const bothWorlds = Object.entries(values).every(
+    ([name, value]) => !isGiven(value) || ["json", "verbose", "base-port"].includes(name),
+  );
+  const { world: worldName = isProtocols ? "live" : "sim" } = values;
+  const world = worlds.find((name) => name === worldName);
+  if (world === undefined) throw wrong("world", worlds.join(" or "), worldName);
   for (const [first, second] of conflicts) {
     const both = isGiven(values[first]) && isGiven(values[second]);
     if (both) throw new UsageError(`--${first} and --${second} exclude each other`);
@@ -91,19 +106,26 @@ export function readOptions(args: readonly string[]): Options {
   const single = values.seed !== undefined;
   const firstSeed = seedOf(single ? "seed" : "first-seed", values.seed ?? values["first-seed"]);
   const minutes = values.minutes === undefined ? undefined : minutesOf(values.minutes);
-  const unbounded = minutes === undefined ? 100 : Number.POSITIVE_INFINITY;
+  const usual = isProtocols ? seedsPerCycle : 100;
+  const unbounded = minutes === undefined ? usual : Number.POSITIVE_INFINITY;
   const asked = values.seeds === undefined ? unbounded : countOf(values.seeds);
   const seeds = single || values.plan !== undefined ? 1 : asked;
   if (trace && seeds !== 1 && values.mutant === undefined)
     throw new UsageError("--trace wants one seed: --seed N");
-  const many = values.seeds !== undefined && asked > 1;
+  const many = values.seeds !== undefined && asked > 1 && !isProtocols;
+  if (values.faults !== undefined && !isProtocols) {
+    throw new UsageError("--faults needs --scenario protocols");
+  }
+  if (isProtocols && (history !== undefined || report !== undefined)) {
+    throw new UsageError("--history and --report show registers, which protocols does not use");
+  }
   if (world === "live" && (many || values.plan !== undefined)) {
     throw new UsageError("--seeds and --plan are of the simulated world; a live run has one seed");
   }
   if (world === "live" && values.mutant !== undefined) {
     throw new UsageError("--mutant is of the simulated world");
   }
-  if (world === "sim" && values["base-port"] !== undefined) {
+  if (world === "sim" && !bothWorlds && values["base-port"] !== undefined) {
     throw new UsageError("--base-port is of the live world; the simulated one opens no port");
   }
   if (report !== undefined && !/\.html?$/.test(report))
@@ -111,6 +133,8 @@ export function readOptions(args: readonly string[]): Options {
   return {
     task: taskOf(values),
     world,
+    bothWorlds,
+    faults: values.faults?.split(","),
     scenario,
     firstSeed,
     seeds,

@@ -5,6 +5,15 @@ import { type Quantiles, quantilesOf } from "../scenarios/live/availability.js";
 import type { SeedReport } from "../scenarios/run-seed.js";
 import type { Failure, Totals } from "./totals.js";
 
+/** The exit code of a run, and its object for `--json`. */
+export type CommandResult = { readonly code: number; readonly summary: object };
+
+/** Prints the object if it was requested, and returns the exit code. */
+export function finish({ code, summary }: CommandResult, json: boolean): number {
+  if (json) process.stdout.write(`${JSON.stringify(summary)}\n`);
+  return code;
+}
+
 /** Events printed before a failure; `--trace` prints all. */
 const eventsShown = 60;
 
@@ -76,7 +85,7 @@ export function faultLines(faults: Readonly<Record<string, number>>): string[] {
     return ["", "No random faults; --trace shows those of a directed scenario."];
   const total = rows.reduce((sum, [, count]) => sum + count, 0);
   const list = wrapped(rows.map(([name, count]) => `${name} ${count}`));
-  return ["", `Faults injected: ${grouped(total)} of ${rows.length} kinds`, ...list];
+  return ["", `Faults injected: ${grouped(total)}. By kind:`, ...list];
 }
 
 type Failed = Pick<Failure, "invariant" | "replay">;

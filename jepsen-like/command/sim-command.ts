@@ -13,7 +13,7 @@ import { shrinkPlan } from "../shrink.js";
 import { Recording } from "../world/sim/recording.js";
 import { keepPlan, readPlan, writeRun, writeText } from "./files.js";
 import { type Options, seedsFrom } from "./options.js";
-import { failureText, summaryObject, summaryText } from "./print.js";
+import { type CommandResult, failureText, summaryObject, summaryText } from "./print.js";
 import { replayLine, Totals } from "./totals.js";
 
 /** Ends the run early when aborted. */
@@ -23,7 +23,11 @@ export type Stop = Pick<AbortSignal, "aborted">;
 const progressSeeds = 500;
 
 /** Exit codes: 0 clean, 1 something was found, 130 interrupted. */
-export async function simCommand(options: Options, scenario: string, stop: Stop): Promise<number> {
+export async function simCommand(
+  options: Options,
+  scenario: string,
+  stop: Stop,
+): Promise<CommandResult> {
   const { task, file, firstSeed, seeds, json, mutant, verbose } = options;
   const plan = task === "plan" ? readPlan(file) : undefined;
   const totals =
@@ -53,10 +57,9 @@ export async function simCommand(options: Options, scenario: string, stop: Stop)
   // A shrunk plan could not be replayed with the mutant.
   const minimal = stop.aborted || mutant !== "" ? undefined : minimize(totals, plan);
   const more = { ...(minimal ?? {}), ...(stop.aborted ? { interrupted: true } : {}) };
-  if (json) process.stdout.write(`${JSON.stringify(summaryObject(totals, more))}\n`);
-  else process.stdout.write(summaryText(totals, verbose) + minimalText(minimal));
-  if (stop.aborted) return 130;
-  return totals.failures.length === 0 && totals.missing().length === 0 ? 0 : 1;
+  if (!json) process.stdout.write(summaryText(totals, verbose) + minimalText(minimal));
+  const code = totals.failures.length === 0 && totals.missing().length === 0 ? 0 : 1;
+  return { code: stop.aborted ? 130 : code, summary: summaryObject(totals, more) };
 }
 
 function progressText({ seeds, failures, seedsPerMinute }: Totals): string {

@@ -154,6 +154,15 @@ export const scenarios: readonly Scenario[] = [
   },
 ];
 
+/** Runs only against real processes, with its own workloads, faults and checkers. */
+export const protocolScenario = {
+  name: "protocols",
+  summary: "Redis, HTTP, gRPC and SDK clients under slow and partial failures",
+} as const;
+
+/** Its seeds 1 to 8, 9 to 16, … share out all faults. The last of each has a single node. */
+export const seedsPerCycle = 8;
+
 /** `all` is another name for the swarm, for runs that use every fault in turn. */
 const otherNames: Readonly<Record<string, string>> = { all: "swarm" };
 

@@ -40,6 +40,14 @@ describe("the options", () => {
     });
   });
 
+  it("select both worlds unless one of them selects a run", () => {
+    expect(readOptions([]).bothWorlds).toBe(true);
+    expect(readOptions(["--json", "--base-port", "13000"]).bothWorlds).toBe(true);
+    expect(readOptions(["--seeds", "100"]).bothWorlds).toBe(false);
+    expect(readOptions(["--world", "sim"]).bothWorlds).toBe(false);
+    expect(readOptions(["--scenario", "protocols"])).toMatchObject({ world: "live", seeds: 8 });
+  });
+
   it("take any 32-bit integer as a seed", () => {
     const first = (...args: string[]): number => readOptions(args).firstSeed;
     expect(first("--first-seed", "-2147483648")).toBe(-(2 ** 31));
@@ -76,7 +84,9 @@ describe("the options", () => {
       ["--world", "live", "--base-port", "80"],
       '--base-port must be a port, 1024 to 64536, not "80"',
     ],
-    [["--base-port", "13000"], "--base-port is of the live world"],
+    [["--seeds", "5", "--base-port", "13000"], "--base-port is of the live world"],
+    [["--faults", "kill"], "--faults needs --scenario protocols"],
+    [["--scenario", "protocols", "--history", "x"], "--history and --report show registers"],
     [["--trace"], "--trace wants one seed: --seed N"],
     [["--report", "page.pdf"], '--report must be a .html file, not "page.pdf"'],
     [["--world", "live", "--seeds", "5"], "a live run has one seed"],

@@ -18,6 +18,8 @@ export class NodeProgram {
   readonly planned: PlannedNode;
   /** Called with the signal or exit code whenever the process exits. */
   onExit: (how: string) => void = () => undefined;
+  /** Options for Node.js itself. */
+  execArgv: string[] = [];
   readonly #build: string;
   #child: ChildProcess | undefined;
 
@@ -46,7 +48,7 @@ export class NodeProgram {
   start(build = this.#build, flags: readonly string[] = []): void {
     const output = openSync(join(this.planned.directory, "node.out"), "a");
     const child = fork(mainModuleOf(build), ["--config", this.planned.config, ...flags], {
-      execArgv: [],
+      execArgv: this.execArgv,
       stdio: ["ignore", output, output, "ipc"],
     });
     closeSync(output);

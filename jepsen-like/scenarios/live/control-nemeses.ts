@@ -45,7 +45,10 @@ async function handOverSome(context: NemesisContext, node: LiveNode): Promise<nu
   return done.filter(Boolean).length;
 }
 
-async function handOver(context: NemesisContext, node: LiveNode | undefined): Promise<Outcome> {
+export async function handOver(
+  context: NemesisContext,
+  node: LiveNode | undefined,
+): Promise<Outcome> {
   if (node === undefined) return nobody;
   context.bites();
   const moved = await handOverSome(context, node);

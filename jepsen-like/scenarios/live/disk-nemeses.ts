@@ -48,7 +48,7 @@ async function diskFull(
 
 type Change = (bytes: Buffer) => Buffer;
 
-function flipBit({ random }: NemesisContext): Change {
+export function flipBit({ random }: NemesisContext): Change {
   return (bytes) => {
     const changed = Buffer.from(bytes);
     const at = random.between(0, Math.max(0, bytes.length - 1));
@@ -57,7 +57,7 @@ function flipBit({ random }: NemesisContext): Change {
   };
 }
 
-function truncate({ random }: NemesisContext): Change {
+export function truncate({ random }: NemesisContext): Change {
   return (bytes) => bytes.subarray(0, Math.floor(bytes.length * random.float()));
 }
 

@@ -10,6 +10,7 @@ import {
   nobody,
   type Outcome,
   othersThan,
+  type RegisterContext,
   shardsOf,
   shuffled,
   somePrimary,
@@ -32,7 +33,7 @@ export const linkNemeses = {
   throttle: async (context) =>
     shape(context, anyNode(context), { kind: "throttle", bytesPerSecond: 20_000 }),
   "cut-clients": async (context) => cutClients(context, anyNode(context)),
-} as const satisfies Record<string, Nemesis>;
+} as const satisfies Record<string, Nemesis<RegisterContext>>;
 
 /** A link that refuses at once, or one that holds everything and delivers it later. */
 function someCut({ random }: NemesisContext): LinkShape {
@@ -56,7 +57,10 @@ function installed({ cluster, leaseMs }: NemesisContext, links: Links): Outcome 
   };
 }
 
-async function isolate(context: NemesisContext, node: LiveNode | undefined): Promise<Outcome> {
+export async function isolate(
+  context: NemesisContext,
+  node: LiveNode | undefined,
+): Promise<Outcome> {
   if (node === undefined) return nobody;
   const { network } = context.cluster;
   const cut = someCut(context);
@@ -106,7 +110,7 @@ async function bridge(context: NemesisContext): Promise<Outcome> {
   });
 }
 
-async function oneWay(
+export async function oneWay(
   context: NemesisContext,
   node: LiveNode | undefined,
   direction: "in" | "out",
@@ -163,7 +167,7 @@ async function cutFromBackups(
 }
 
 /** A primary is cut off from the leader, or from all nodes, but not from its clients. */
-async function splitBrain(context: NemesisContext, node: LiveNode | undefined): Promise<Outcome> {
+async function splitBrain(context: RegisterContext, node: LiveNode | undefined): Promise<Outcome> {
   const { cluster, random, leaseMs } = context;
   const leader = await cluster.leader();
   if (node === undefined || leader === undefined) return nobody;
@@ -188,7 +192,7 @@ async function splitBrain(context: NemesisContext, node: LiveNode | undefined): 
 }
 
 /** All links of a node, both ways. */
-function shape(context: NemesisContext, node: LiveNode | undefined, to: LinkShape): Outcome {
+export function shape(context: NemesisContext, node: LiveNode | undefined, to: LinkShape): Outcome {
   if (node === undefined) return nobody;
   for (const other of othersThan(context, [node.id])) {
     context.cluster.network.setPair(node.id, other, to);

@@ -16,10 +16,11 @@ import { SdkClient } from "../../world/live/sdk-client.js";
 import type { Intent } from "../../world/sim/sim-client.js";
 import { configOf, MixedWorkload, workloadNamespaces } from "../workload.js";
 import type { Episode } from "./availability.js";
+import { boot, heal } from "./healing.js";
 import { HarnessFailure, type LiveOptions } from "./live-report.js";
 import { type LiveScenario, type NemesisName, nemeses } from "./live-scenarios.js";
 import { Linearizable, OneOf, PassingKeys, ShardProbe } from "./live-workloads.js";
-import { type Installed, type NemesisContext, type Probes, shuffled } from "./nemesis.js";
+import { type Installed, type Probes, type RegisterContext, shuffled } from "./nemesis.js";
 
 /** Milliseconds for which clients keep their keys, and the number of keys in each namespace. */
 const generationMs = 4000;
@@ -35,11 +36,6 @@ const directIds = 5000;
 const directClients = 3;
 /** They see every refusal, so each of their operations is a single question. */
 const directMs = 300;
-/** Limits for liveness, generous: the machine may be busy with other things. */
-const bootMsMax = 90_000;
-const healMsMax = 90_000;
-/** Milliseconds after which the run reports what a cluster still lacks. */
-const patienceMs = 5000;
 /** Milliseconds until the first nemesis, in which every shard answers a client. */
 const warmUpMs = 1000;
 /** Milliseconds of quiet between two nemeses. */
@@ -127,8 +123,7 @@ export class LiveRun {
 
   async #boot(): Promise<void> {
     const cluster = this.#cluster;
-    const missing = await cluster.untilWhole(bootMsMax);
-    if (missing !== undefined) throw new HarnessFailure(`the cluster did not boot: ${missing}`);
+    await boot(cluster);
     for (const namespace of workloadNamespaces) {
       await cluster.operator.createNamespace(namespace.name, configOf(namespace));
     }
@@ -237,7 +232,7 @@ export class LiveRun {
   async #nemesis(name: NemesisName): Promise<void> {
     const cluster = this.#cluster;
     let from: number | undefined;
-    const context: NemesisContext = {
+    const context: RegisterContext = {
       cluster,
       random: this.#random,
       leaseMs: cluster.options.leaseMs,
@@ -305,23 +300,8 @@ export class LiveRun {
     });
   }
 
-  /** I22: after everything is undone, the cluster is whole again within a limit. */
-  async #heal(after: string): Promise<void> {
-    const cluster = this.#cluster;
-    cluster.healAll();
-    const beganAt = this.now();
-    const missing = await cluster.untilWhole(healMsMax, (what) => {
-      if (this.now() - beganAt > patienceMs) this.#say(`  still ${what}`);
-    });
-    demand(missing === undefined, "I22", () => {
-      const words = cluster.lastWords(6).join("\n");
-      return `after ${after}: ${healMsMax} ms later ${missing}\n${words}`;
-    });
-    const [end] = cluster.unexpectedEnds;
-    demand(end === undefined, "crash", () => {
-      const words = cluster.lastWords(6).join("\n");
-      return `${end?.node} ended by itself (${end?.how}) around ${after}\n${words}`;
-    });
+  #heal(after: string): Promise<void> {
+    return heal(this.#cluster, after, (line) => this.#say(line));
   }
 
   /** Reads every key that was ever written and cannot have expired or been evicted. */

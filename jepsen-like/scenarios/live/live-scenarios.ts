@@ -7,7 +7,7 @@ import { controlNemeses } from "./control-nemeses.js";
 import { diskNemeses } from "./disk-nemeses.js";
 import { linkNemeses } from "./link-nemeses.js";
 import { loadNemeses } from "./load-nemeses.js";
-import type { Nemesis } from "./nemesis.js";
+import type { Nemesis, RegisterContext } from "./nemesis.js";
 import { processNemeses } from "./process-nemeses.js";
 
 export const nemeses = {
@@ -16,7 +16,7 @@ export const nemeses = {
   ...diskNemeses,
   ...controlNemeses,
   ...loadNemeses,
-} as const satisfies Record<string, Nemesis>;
+} as const satisfies Record<string, Nemesis<RegisterContext>>;
 
 export type NemesisName = keyof typeof nemeses;
 

@@ -130,7 +130,7 @@ export class OneOf implements Workload {
 }
 
 /** A hash tag whose keys are all in these slots. */
-function hashTagIn(slots: ShardView["slots"]): string {
+export function hashTagIn(slots: ShardView["slots"]): string {
   for (let number = 0; ; number++) {
     const slot = slotOf(utf8(String(number)));
     if (slot >= slots.lo && slot <= slots.hi) return String(number);

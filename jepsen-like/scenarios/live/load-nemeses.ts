@@ -2,7 +2,7 @@
 // namespace policy changes while they run.
 
 import { setTimeout as delay } from "node:timers/promises";
-import type { Nemesis, NemesisContext, Outcome } from "./nemesis.js";
+import type { Nemesis, NemesisContext, Outcome, RegisterContext } from "./nemesis.js";
 
 export const loadNemeses = {
   "hot-key": async (context) => {
@@ -12,7 +12,7 @@ export const loadNemeses = {
   "memory-pressure": async (context) =>
     installed(context, "large values", context.workload.press()),
   "flip-policies": (context) => flipPolicies(context),
-} as const satisfies Record<string, Nemesis>;
+} as const satisfies Record<string, Nemesis<RegisterContext>>;
 
 function installed({ leaseMs }: NemesisContext, whom: string, end: () => void): Outcome {
   const undo = async (): Promise<void> => end();
@@ -23,7 +23,7 @@ function installed({ leaseMs }: NemesisContext, whom: string, end: () => void): 
 const flipEveryMs = 150;
 
 /** Eviction policies and other limits of the workload's namespaces change repeatedly. */
-async function flipPolicies(context: NemesisContext): Promise<Outcome> {
+async function flipPolicies(context: RegisterContext): Promise<Outcome> {
   const { cluster, random, workload } = context;
   let over = false;
   const flip = async (): Promise<void> => {

@@ -13,6 +13,10 @@ export type NemesisContext = {
   readonly leaseMs: number;
   /** Notes the moment at which it takes effect, to measure failovers. */
   readonly bites: () => void;
+};
+
+/** The tools of a nemesis that needs the register workloads. */
+export type RegisterContext = NemesisContext & {
   /** The clients' workload, which a nemesis may change. */
   readonly workload: Pick<MixedWorkload, "heat" | "press" | "policy">;
   /** Starts clients that ask only this node, for its own shards; they end with the nemesis. */
@@ -47,7 +51,7 @@ export type Outcome =
   /** It was started, but it is unknown whether it took effect. Everything is undone already. */
   | { readonly kind: "indeterminate"; readonly why: string };
 
-export type Nemesis = (context: NemesisContext) => Promise<Outcome>;
+export type Nemesis<Context = NemesisContext> = (context: Context) => Promise<Outcome>;
 
 /** There was no victim. */
 export const nobody: Outcome = { kind: "indeterminate", why: "nobody to hit was known" };

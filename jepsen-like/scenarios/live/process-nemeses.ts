@@ -33,7 +33,7 @@ export const processNemeses = {
   "restart-empty": async (context) => restartEmpty(context, anyNode(context)),
 } as const satisfies Record<string, Nemesis>;
 
-async function kill(
+export async function kill(
   { random, leaseMs, bites }: NemesisContext,
   wanted: readonly (LiveNode | undefined)[],
 ): Promise<Outcome> {
@@ -77,7 +77,10 @@ async function powerLoss({ cluster, random, leaseMs, bites }: NemesisContext): P
   };
 }
 
-async function terminate({ bites }: NemesisContext, node: LiveNode | undefined): Promise<Outcome> {
+export async function terminate(
+  { bites }: NemesisContext,
+  node: LiveNode | undefined,
+): Promise<Outcome> {
   if (node === undefined) return nobody;
   bites();
   node.terminate();
@@ -114,7 +117,7 @@ async function rollingRestart({ cluster, bites }: NemesisContext): Promise<Outco
   };
 }
 
-async function pause(
+export async function pause(
   { leaseMs, bites }: NemesisContext,
   leases: number,
   node: LiveNode | undefined,

@@ -15,7 +15,8 @@ export type LinkShape =
   | { readonly kind: "half-open" }
   /** The reverse: what the opening side sends passes, but no answers. */
   | { readonly kind: "unanswered" }
-  | { readonly kind: "delay"; readonly delayMs: number }
+  /** `returnDelayMs` applies to bytes towards the opening side; default `delayMs`. */
+  | { readonly kind: "delay"; readonly delayMs: number; readonly returnDelayMs?: number }
   | { readonly kind: "throttle"; readonly bytesPerSecond: number };
 
 /** Bytes that wait in one direction of a connection before its source is no longer read. */
@@ -120,9 +121,10 @@ class Connection {
 type PipeShape = { readonly held: boolean; readonly delayMs: number; readonly msPerByte: number };
 
 function shapeOf(shape: LinkShape, outward: boolean): PipeShape {
+  const delayMs = shape.kind === "delay" ? shape.delayMs : 0;
   return {
     held: shape.kind === "blackhole" || shape.kind === (outward ? "half-open" : "unanswered"),
-    delayMs: shape.kind === "delay" ? shape.delayMs : 0,
+    delayMs: shape.kind === "delay" && !outward ? (shape.returnDelayMs ?? delayMs) : delayMs,
     msPerByte: shape.kind === "throttle" ? 1000 / shape.bytesPerSecond : 0,
   };
 }

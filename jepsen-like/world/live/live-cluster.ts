@@ -16,6 +16,8 @@ export type LiveClusterOptions = {
   readonly nodes: number;
   readonly shards: number;
   readonly leaseMs: number;
+  /** Further fields of every node's configuration. */
+  readonly config?: Readonly<Record<string, unknown>>;
   /** The first of the ports that it may use; undefined = the suite's own. */
   readonly basePort?: number | undefined;
 };
@@ -66,9 +68,11 @@ export class LiveCluster implements AsyncDisposable {
       build: directory.path,
     });
     const { shards, leaseMs } = options;
-    await launcher.configure(({ id }) => {
+    await launcher.configure(({ id }, at) => {
       const proxied = { advertise: network.clientAddressOf(id), peers: network.peersOf(id) };
-      return { memory, shards, leaseMs, ...proxied };
+      const redis = `127.0.0.1:${ports.redis(at, "cluster")}`;
+      const redisProxy = `127.0.0.1:${ports.redis(at, "proxy")}`;
+      return { memory, shards, leaseMs, redis, redisProxy, ...proxied, ...options.config };
     });
     const unexpectedEnds: UnexpectedEnd[] = [];
     const unexpected = (end: UnexpectedEnd): void => void unexpectedEnds.push(end);
@@ -81,6 +85,10 @@ export class LiveCluster implements AsyncDisposable {
   clientAddresses(): ReadonlyMap<string, string> {
     const ids = [...this.nodes.keys()];
     return new Map(ids.map((id) => [id, this.network.clientAddressOf(id)]));
+  }
+
+  redisPort(id: string, kind: "proxy" | "cluster"): number {
+    return this.#ports.redis([...this.nodes.keys()].indexOf(id), kind);
   }
 
   node(id: string): LiveNode {

@@ -47,6 +47,12 @@ export class LiveNetwork implements Disposable {
     this.#setLink(to, from, { kind: "unanswered" });
   }
 
+  /** Delays what `from` sends to `to`, whichever of them opened the connection. */
+  delayOneWay(from: string, to: string, delayMs: number): void {
+    this.#setLink(from, to, { kind: "delay", delayMs, returnDelayMs: 0 });
+    this.#setLink(to, from, { kind: "delay", delayMs: 0, returnDelayMs: delayMs });
+  }
+
   /** Changes both links between two nodes. */
   setPair(one: string, other: string, shape: LinkShape): void {
     this.#setLink(one, other, shape);

@@ -14,6 +14,7 @@ import {
 } from "node:fs";
 import { basename, join } from "node:path";
 import type { NodeProgram } from "../../../test/support/node-program.js";
+import { readFiles } from "./journal-files.js";
 import type { RunDirectory } from "./run-directory.js";
 
 /** Milliseconds within which a process that was killed must be gone. */
@@ -24,6 +25,14 @@ const isStored = (name: string): boolean => name !== "config.json" && !name.star
 
 /** How a process ended without being told to. */
 export type UnexpectedEnd = { readonly node: string; readonly how: string };
+
+/** How a node's disk misbehaves; see faulty-disk.mjs. */
+export type DiskFault = {
+  /** How long every sync takes. */
+  readonly syncMs?: number;
+  /** The free space that the volume reports. */
+  readonly freeBytes?: number;
+};
 
 export class LiveNode {
   readonly id: string;
@@ -40,6 +49,7 @@ export class LiveNode {
     this.id = program.id;
     this.#program = program;
     this.#directory = directory;
+    program.execArgv = ["--import", new URL("./faulty-disk.mjs", import.meta.url).href];
     program.onExit = (how) => {
       if (!this.#mayEnd) unexpected({ node: this.id, how });
     };
@@ -53,6 +63,10 @@ export class LiveNode {
   /** HTTP address, "host:port". */
   get httpAddress(): string {
     return this.#program.planned.httpAddress;
+  }
+
+  get dataDirectory(): string {
+    return this.#program.planned.directory;
   }
 
   /** The pid of the present process; undefined = none. */
@@ -127,6 +141,19 @@ export class LiveNode {
     const words = ["--pid", String(pid), `--fsize=${soft}:`];
     const run = spawnSync("prlimit", words, { encoding: "utf8", timeout: 5000 });
     return run.status === 0;
+  }
+
+  /** Applies at once, and outlasts restarts. */
+  setDiskFault(fault: DiskFault): void {
+    const path = join(this.dataDirectory, "node.disk");
+    writeFileSync(`${path}.new`, JSON.stringify(fault));
+    renameSync(`${path}.new`, path);
+  }
+
+  /** Whether a file of its disk contains the text; the result keeps what it has read. */
+  searchDisk(): (text: string) => boolean {
+    const files = [...readFiles(this.dataDirectory)].filter(([path]) => isStored(basename(path)));
+    return (text) => files.some(([, bytes]) => bytes.includes(text));
   }
 
   /** Sets the disk of an ended process aside: the next one starts with an empty one. */

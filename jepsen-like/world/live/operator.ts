@@ -1,6 +1,7 @@
 // The test suite's admin client: reads and changes the cluster through its admin API, without
 // proxies, so that its own faults do not affect what it learns.
 
+import { runCachectl } from "../../../cli/program.js";
 import type { cache } from "../../../src/gen/messages.js";
 import { adminServiceDefinition as admin } from "../../../src/gen/services.js";
 import {
@@ -72,10 +73,10 @@ export class Operator implements Disposable {
     return (await this.#ask(admin.listLosses, {}))?.losses;
   }
 
-  /** Creates a namespace through any node. @throws {CacheError} when none does it */
-  async createNamespace(name: string, config: Readonly<Record<string, string>>): Promise<void> {
+  /** Creates a namespace, and returns its id. @throws {CacheError} when no node does it */
+  async createNamespace(name: string, config: Readonly<Record<string, string>>): Promise<number> {
     const request = { name, config: { ...config }, requestId: `create-${name}`, basisIndex: 0 };
-    await this.#change(admin.createNamespace, request);
+    return (await this.#change(admin.createNamespace, request)).id;
   }
 
   /** Changes a namespace's policies. @throws {CacheError} when no node does it */
@@ -83,9 +84,33 @@ export class Operator implements Disposable {
     await this.#change(admin.setNamespace, { name, config: { ...config } });
   }
 
+  /** Changes cluster settings. @throws {CacheError} when no node does it */
+  async setCluster(settings: Readonly<Record<string, string>>): Promise<void> {
+    await this.#change(admin.setCluster, { settings: { ...settings } });
+  }
+
   /** Hands a shard over to another copy. @throws {CacheError} when it is refused */
   async handOver(shard: number): Promise<void> {
     await this.#change(admin.failoverShard, { shard, reason: "the suite asks" });
+  }
+
+  /** Runs `cachectl` in this process, which is much cheaper than starting one. */
+  async cachectl(...args: readonly string[]): Promise<{ code: number; output: string }> {
+    let output = "";
+    const print = (text: string | Uint8Array): void => {
+      output += text;
+    };
+    const endpoints = [...this.#addresses.values()].join();
+    const code = await runCachectl(["--endpoints", endpoints, "--endpoints-only", ...args], {
+      out: print,
+      err: print,
+      outIsTerminal: false,
+      errIsTerminal: false,
+      env: {},
+      input: async () => new Uint8Array(),
+      onInterrupt: () => () => undefined,
+    });
+    return { code, output: output.trim() };
   }
 
   [Symbol.dispose](): void {

@@ -11,8 +11,8 @@ const blocks = 5;
 export const defaultBasePort = 12_000;
 export const portsOfRuns = blocks * blockPorts;
 
-/** Distance from gRPC ports to HTTP ports, as in the starter's plan. */
-const httpOffset = 100;
+/** Distances from the gRPC ports. The launcher puts the HTTP ports at 100. */
+const redisOffsets = { proxy: 110, cluster: 120 } as const;
 const linksOffset = 10;
 /** Nodes that fit a block with a link between any two of them and one to clients. */
 const nodesMax = 7;
@@ -39,7 +39,7 @@ export class ReservedPorts implements Disposable {
       const guard = await listenOn(base + blockPorts - 1);
       if (guard === undefined) continue;
       const ports = new ReservedPorts(base, guard);
-      const wanted = Array.from({ length: httpOffset + nodesMax }, (_, at) => base + at);
+      const wanted = Array.from({ length: redisOffsets.cluster + nodesMax }, (_, at) => base + at);
       const busy = await busyAddresses(wanted.map((port) => `127.0.0.1:${port}`));
       if (busy.length === 0) return ports;
       ports[Symbol.dispose]();
@@ -51,6 +51,10 @@ export class ReservedPorts implements Disposable {
   /** gRPC port of a node, by its position. */
   node(at: number): number {
     return this.base + at;
+  }
+
+  redis(at: number, kind: keyof typeof redisOffsets): number {
+    return this.base + redisOffsets[kind] + at;
   }
 
   /** The port on which `from` reaches `to`. */

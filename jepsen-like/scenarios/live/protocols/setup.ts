@@ -1,0 +1,40 @@
+// Configures a live cluster for the protocol workloads, as a seed's settings say.
+
+import { queueSettings } from "../../../../cli/commands/queue-preset.js";
+import type { NamespaceId } from "../../../../src/model/ids.js";
+import { homeSlotOf } from "../../../../src/model/one-slot.js";
+import { databases, type Namespace } from "../../../protocols/ports.js";
+import { fullCacheBytes } from "../../../protocols/workloads/full-cache.js";
+import { smallCacheBytes } from "../../../protocols/workloads/tracking.js";
+import type { LiveCluster, LiveClusterOptions } from "../../../world/live/live-cluster.js";
+import { boot } from "../healing.js";
+import type { Settings } from "./plan.js";
+
+export function clusterOptionsOf({ nodes, leaseMs, rateLimit }: Settings): LiveClusterOptions {
+  // Above the workloads' rate: any limit selects the code that counts requests.
+  return { nodes, shards: 3, leaseMs, config: rateLimit ? { clientRate: 20_000 } : {} };
+}
+
+/** Creates the namespaces, and returns the slot of the queue. */
+export async function setUp(cluster: LiveCluster, settings: Settings): Promise<number> {
+  const { operator } = cluster;
+  await boot(cluster);
+  await operator.setCluster({ journal: settings.journal, auto_split: "off" });
+  const common = {
+    max_bytes: "64mb",
+    keyspace_events: settings.keyspaceEvents ? "KEA" : "none",
+  };
+  const create = (name: Namespace, config: Record<string, string>): Promise<number> =>
+    operator.createNamespace(name, { ...common, redis_db: String(databases[name]), ...config });
+  const unevictable = { eviction: "none", write_concern: "insync" };
+  const preset = Object.fromEntries(queueSettings.map((setting) => setting.split("=")));
+  await operator.setNamespace("default", { ...common, ...unevictable });
+  const queue = await create("jobs", settings.queuePreset ? preset : unevictable);
+  await create("pages", settings.fullCache ? lru(fullCacheBytes) : {});
+  await create("small", lru(smallCacheBytes));
+  return homeSlotOf(queue as NamespaceId);
+}
+
+function lru(bytes: number): Record<string, string> {
+  return { eviction: "lru", max_bytes: String(bytes) };
+}
