@@ -31,7 +31,7 @@ const longFiles = {
     "test/redis/{like-redis,large-steps,rejected-requests}.test.ts",
     "test/sdk/{reconnect,unreachable-addresses}.test.ts",
     "test/redis/differential/*.test.ts",
-    "test/simulation/live-smoke.test.ts",
+    "test/simulation/live-{smoke,protocols}.test.ts",
     "test/compat/stores.test.ts",
     "test/console/{keys,page}.test.ts",
     "test/docs/{examples,guides}.test.ts",
