@@ -94,7 +94,8 @@ async function* findingsOf(round: Round, world: RoundWorld): AsyncGenerator<Find
   await round.stop();
   yield outage;
   yield checkErrors(steady.calls, fault);
-  yield checkHealth(samples, steady.calls, fault);
+  const sinceFault = samples.filter(({ sentAt }) => sentAt >= fault.from);
+  yield checkHealth(sinceFault, steady.calls, fault);
   if (fault.demand !== undefined) yield checkGoodput(fault.demand);
   if (outage.length > 0) return;
 

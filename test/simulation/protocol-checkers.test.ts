@@ -47,7 +47,7 @@ describe("conservation", () => {
     const pushes = Object.entries(jobs).map(([job, reply]) => call(`RPUSH q ${job}`, reply));
     const pops = popped.map((reply) => call("LPOP q", reply));
     const remaining = call("LRANGE q 0 -1", left);
-    return checksOf(checkConservation({ pushes, pops, remaining }, { errorsForMs }));
+    return checksOf(checkConservation({ pushes, pops, remaining }, { errorsForMs, from: 0 }));
   };
 
   it("accepts delivered and queued jobs, and either outcome of an indeterminate push", () => {

@@ -5,7 +5,7 @@ import { countCheck } from "../../invariants/violation.js";
 import { type Call, errorOf, succeeded, wasRejected } from "../call.js";
 import type { Reply } from "../ports.js";
 import { sizeOf } from "../values.js";
-import { type Finding, finding, type Tolerance } from "./finding.js";
+import { type Finding, finding, type RoundFacts } from "./finding.js";
 
 export type QueueHistory = {
   /** The last argument of each is a unique job. */
@@ -18,7 +18,7 @@ export type QueueHistory = {
 
 export function checkConservation(
   { pushes, pops, remaining }: QueueHistory,
-  { errorsForMs }: Pick<Tolerance, "errorsForMs">,
+  { errorsForMs, from }: Pick<RoundFacts, "errorsForMs" | "from">,
 ): Finding[] {
   const findings: Finding[] = [];
   const pushOf = new Map(pushes.map((push) => [jobOf(push), push]));
@@ -42,7 +42,7 @@ export function checkConservation(
   const unknown = pops.filter(({ reply }) =>
     /^(?:INDETERMINATE|CLOSED)/.test(errorOf(reply) ?? ""),
   );
-  const allowed = errorsForMs === 0 ? 0 : unknown.length;
+  const allowed = unknown.filter(({ endedAt }) => errorsForMs > 0 || endedAt < from).length;
   if (missing.length <= allowed) return findings;
   const areLarge = missing.every((push) => sizeOf(jobOf(push)) > limits.stepResultBytesMax);
   const failed = pops.filter((pop) => !succeeded(pop));
