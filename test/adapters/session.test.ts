@@ -87,9 +87,10 @@ it("keeps a session that the application saves after visits that only renewed it
   const cache = new FakeCache();
   const store = sessionStore(session, cache);
   await using server = await countingServer(store, { maxAge: 600_000 });
-  expect(await server.visit()).toBe("1");
+  // express-session derives a cookie's lifetime from two readings of the clock.
   vi.useFakeTimers({ toFake: ["Date"] });
   try {
+    expect(await server.visit()).toBe("1");
     for (let visits = 0; visits < 3; visits++) {
       cache.advance("4m");
       vi.advanceTimersByTime(240_000);

@@ -55,7 +55,7 @@ export function stopAll(): void {
 type Carrier = "socket" | "grpc";
 export const carriers: readonly Carrier[] = ["socket", "grpc"];
 
-export const exchange = withFrames(peerServiceDefinition.exchange);
+const exchange = withFrames(peerServiceDefinition.exchange);
 const frameBytesMax = 32 * 1024 * 1024;
 
 type Door = { readonly port: number; close(): void };

@@ -4,12 +4,12 @@
 
 import { parseArgs } from "node:util";
 import { noPostgres, postgresPrograms } from "../../origin/own-postgres.js";
+import { exitCodes, verdictOf } from "../verdict.js";
 import { compareOrms } from "./orms.js";
 import { databaseShare, delayP99, judge, p50Ratio } from "./readers.js";
 import { Shop } from "./shop.js";
 import { tenantFigures, tenantTables } from "./tenants.js";
 
-const exitCodes = { met: 0, failed: 1, missedTarget: 3 };
 const shareMax = 0.02;
 const ratioMax = 0.2;
 const delayMsMax = 50;
@@ -31,7 +31,7 @@ async function main(): Promise<void> {
   });
   if (postgresPrograms() === undefined) {
     process.stderr.write(`demo:queries: ${noPostgres}\n`);
-    process.exit(exitCodes.failed);
+    process.exit(exitCodes.skipped);
   }
   const leaseMs = values.lease === undefined ? undefined : Number(values.lease);
   await using shop = await Shop.start(Number(values["base-port"]), leaseMs, tenantTables);
@@ -55,17 +55,15 @@ async function main(): Promise<void> {
     tenants.writeExtraMs <= 10 &&
     tenants.unreadWriteRatio <= 1.3;
   const result = { wrong, reads, databaseShare: share, p50Ratio: ratio, delayMsP99, orms, tenants };
-  const speed = isMet ? "all targets are met\n" : "a target was missed\n";
-  const verdict = isCorrect ? speed : "a result was stale or wrong\n";
-  process.stdout.write(values.json ? `${JSON.stringify(result)}\n` : verdict);
-  if (isCorrect) process.exitCode = isMet ? exitCodes.met : exitCodes.missedTarget;
-  else process.exitCode = exitCodes.failed;
+  const { code, text } = verdictOf({ isCorrect, meetsTargets: isMet });
+  process.stdout.write(values.json ? `${JSON.stringify(result)}\n` : text);
+  process.exitCode = code;
 }
 
 main().then(
   () => process.exit(),
   (error: unknown) => {
     process.stderr.write(`demo:queries: ${error instanceof Error ? error.stack : String(error)}\n`);
-    process.exit(exitCodes.failed);
+    process.exit(exitCodes.incorrect);
   },
 );
