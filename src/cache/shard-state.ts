@@ -89,6 +89,8 @@ export class ShardState {
   readonly pages = new PageGroups();
   /** The namespaces that replicas journal, in ascending order. */
   durable: readonly NamespaceId[] = [];
+  /** Whether those only take the writes that a full namespace takes. It is local to this node. */
+  isDiskFull = false;
   /** The record that is being applied, or was applied last. */
   last = 0 as Sequence;
   /**

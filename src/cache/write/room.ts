@@ -77,6 +77,10 @@ export function roomFor(
     replaced.push(item);
   }
   const { mayExceedLimit } = decision;
+  if (state.isDiskFull && !mayExceedLimit && state.durable.includes(namespace.id)) {
+    const text = "the disk of this shard's journal is nearly full; free space or delete data";
+    return refuse("OUT_OF_MEMORY", text);
+  }
   const demand: Demand = { growth, replaced, now, largest, isLasting, mayExceedLimit };
   const tooMuch =
     items.length > 1 && !mayExceedLimit
