@@ -5,6 +5,7 @@ import { setTimeout as delay, setImmediate as nextTurn } from "node:timers/promi
 import { emptyBytes } from "../../base/bytes.js";
 import { after, type Instant } from "../../base/time.js";
 import { readModeOf } from "../../control/state/control-state.js";
+import { recoveringNamespaces } from "../../control/state/recovery-source.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { CacheError } from "../../model/cache-error.js";
 import { matchesGlob } from "../../model/glob.js";
@@ -138,6 +139,11 @@ export class Keyspace {
   async count(client: DataClient): Promise<number | CacheError> {
     const { namespace } = client;
     if (this.#options.databases.isUnused(namespace)) return 0;
+    const recovering = recoveringNamespaces(this.#options.node.state);
+    if (recovering.some(({ name, locksOnly }) => name === namespace && !locksOnly)) {
+      const text = `namespace ${namespace} is recovering its durable data; see cachectl status`;
+      return new CacheError("NOT_ENOUGH_REPLICAS", text);
+    }
     const about = client.kind === "cluster" ? this.#here(namespace) : await this.#held(namespace);
     if (about instanceof CacheError || about > countedMax) return about;
     const keys = await this.all(client, everyKeyOf);
