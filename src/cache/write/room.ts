@@ -21,6 +21,7 @@ export type Stored = NewItem & { readonly replaced: Handle };
 
 const nodeFull =
   "a node that hosts this shard is full and has nothing to evict; add memory or nodes";
+const diskFull = "the disk of this shard's journal is nearly full; free space or delete data";
 
 type Refusal = Extract<Evaluation, { kind: "refuse" }>;
 
@@ -77,10 +78,7 @@ export function roomFor(
     replaced.push(item);
   }
   const { mayExceedLimit } = decision;
-  if (state.isDiskFull && !mayExceedLimit && state.durable.includes(namespace.id)) {
-    const text = "the disk of this shard's journal is nearly full; free space or delete data";
-    return refuse("OUT_OF_MEMORY", text);
-  }
+  if (lacksDisk(decision)) return refuse("OUT_OF_MEMORY", diskFull);
   const demand: Demand = { growth, replaced, now, largest, isLasting, mayExceedLimit };
   const tooMuch =
     items.length > 1 && !mayExceedLimit
@@ -108,6 +106,10 @@ export function roomFor(
     namespace.budget.wanted = nothing;
   decision.elsewhere = elsewhere;
   return evictions;
+}
+
+function lacksDisk({ state, namespace, mayExceedLimit }: Decision): boolean {
+  return state.isDiskFull && !mayExceedLimit && state.durable.includes(namespace.id);
 }
 
 /** The refusal of a write whose bytes cannot be allocated although they fit all limits. */
