@@ -313,6 +313,8 @@ export class Namespace {
     const bytes = this.#items.bytes(item);
     this.#memory.reads.note(this.host.shard, hash, bytes);
     this.#memory.heat.read(this, hash, bytes);
+    this.budget.usedAt = this.#memory.budgets.grown;
+    this.budget.hitAt = this.#memory.heat.now;
     this.sampler?.read(this, hash, item, now);
   }
 

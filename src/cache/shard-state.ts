@@ -509,6 +509,7 @@ export class ShardState {
     this.namespaces.delete(doomed.id);
     this.tags.forgetNamespace(doomed.id);
     this.dirty.forget(doomed.id);
+    this.suspects.remove(doomed);
     if (doomed.owner === 0) return;
     const items: Handle[] = [];
     doomed.order.visitAll((item) => items.push(item));
@@ -677,6 +678,7 @@ export class ShardState {
     namespace.large.change(hash, before, after);
     const { budget, large } = namespace;
     if (large.bound > budget.largestBound) budget.largestBound = large.bound;
+    if (after > 0 && budget.isCommon) budget.usedAt = this.memory.budgets.grow(bytes);
     this.memory.bytes += bytes;
     this.memory.heat.resized(namespace, hash, before, after);
     const { accounts } = this;

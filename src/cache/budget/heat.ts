@@ -45,11 +45,21 @@ export class Heat {
     return this.#entries.has(hash | 0);
   }
 
+  /** Milliseconds since the node started. */
+  get now(): number {
+    return this.#now;
+  }
+
+  /** Whether an item that was read at this time is still hot. */
+  isRecent(readAt: number): boolean {
+    return this.#now - readAt <= hotMs;
+  }
+
   /** So many milliseconds have passed. */
   pass(ms: number): void {
     this.#now += ms;
     for (const [hash, entry] of this.#entries) {
-      if (this.#now - entry.readAt > hotMs) this.#remove(hash, entry);
+      if (!this.isRecent(entry.readAt)) this.#remove(hash, entry);
     }
   }
 

@@ -175,8 +175,13 @@ function rankingFor(state: ShardState, account: RoomAccount, mustBeNew: boolean)
   return ranking;
 }
 
-/** The pool's namespaces rank by cold bytes for their weight, the others by their fill. */
-function scoreOf({ members, weight }: Budget, account: RoomAccount, { holders }: ShardState) {
+/**
+ * The pool's namespaces rank by cold bytes for their weight, the others by their fill. New items
+ * are cold too, so an idle namespace also counts all that was written since its last use: in one
+ * LRU list, that is how far its items would be from the head.
+ */
+function scoreOf(budget: Budget, account: RoomAccount, { holders, memory }: ShardState) {
+  const { members, weight, usedAt, hitAt } = budget;
   const sum = { bytes: 0, hot: 0, share: 1 };
   let payer: Holder | undefined;
   for (const { owner } of members) {
@@ -191,8 +196,11 @@ function scoreOf({ members, weight }: Budget, account: RoomAccount, { holders }:
     sum.share += member.settings.shareBytes;
   }
   const isFixed = weight === 0;
+  const isRead = sum.hot > 0 || memory.heat.isRecent(hitAt);
+  // ⚑ idle-namespace-pays
+  const age = isRead ? 0 : memory.budgets.grown - usedAt;
   // ⚑ cold-namespace-pays
-  const score = isFixed ? sum.bytes / sum.share : evictionScore(sum) / weight;
+  const score = isFixed ? sum.bytes / sum.share : (evictionScore(sum) + age) / weight;
   return payer && { payer, isFixed, score };
 }
 

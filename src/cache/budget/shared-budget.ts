@@ -50,6 +50,10 @@ export class Budget {
   readonly members = new Set<Member>();
   /** Its `max_bytes_pct` if it is in the nodes' pool; 0 = it has a fixed size. */
   weight = 0;
+  /** {@link CommonBudgets.grown} at its last hit or write. */
+  usedAt = 0;
+  /** The time of its last hit; see `Heat.now`. */
+  hitAt = Number.NEGATIVE_INFINITY;
   /** No item of its members is larger. */
   largestBound = 0;
   /** Their surplus from shards that came or left; see {@link CommonBudgets.reassign}. */
@@ -177,6 +181,15 @@ export class CommonBudgets {
 
   #weights: ReadonlyMap<NamespaceId, number> = new Map();
 
+  /** The bytes that writes have ever added: the clock by which unused namespaces age. */
+  grown = 0;
+
+  /** Advances that clock, and returns it. */
+  grow(bytes: number): number {
+    if (bytes > 0) this.grown += bytes;
+    return this.grown;
+  }
+
   all(): Iterable<Budget> {
     return this.#budgets.values();
   }
@@ -217,6 +230,7 @@ export class CommonBudgets {
     if (budget === undefined) {
       budget = new Budget(namespace, true);
       budget.weight = this.weightOf(namespace);
+      budget.usedAt = this.grown;
       this.#budgets.set(namespace, budget);
     }
     return budget;

@@ -52,6 +52,11 @@ export class Suspects {
     return suspects;
   }
 
+  /** Drops a deleted namespace. A backup never calls {@link crowded}, which would do that too. */
+  remove(namespace: Namespace): void {
+    if (namespace.isSuspect) this.#own = this.#own.filter((one) => one !== namespace);
+  }
+
   clear(): void {
     this.#own = [];
   }
