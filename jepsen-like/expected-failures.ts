@@ -88,12 +88,6 @@ export const expectedFailures: readonly ExpectedFailure[] = [
     faults: ["write-overload"],
     witness: [268, "write-overload"],
   },
-  {
-    bug: "A shard starts empty while its last in-sync replica is only stalled",
-    checks: /^loss\/unevictable/,
-    faults: ["two-stalls"],
-    witness: [268, "two-stalls"],
-  },
 ];
 
 export function explains(entry: ExpectedFailure, check: string, fault: FaultName): boolean {

@@ -13,6 +13,7 @@ export function healthIn(status: ClusterStatus): ClusterHealth {
     silent: members
       .filter(({ pid, state }) => pid === null || state === "FENCED")
       .map(({ id }) => id),
+    locations: members,
     hasLeader: status.leader !== null,
     leftOut: status.regions?.leftOut ?? [],
     copies: status.copies ?? undefined,

@@ -16,6 +16,7 @@ import { mergeMutants } from "./catalogue-merges.js";
 import { moveMutants } from "./catalogue-moves.js";
 import { nearMutants } from "./catalogue-near.js";
 import { originMutants } from "./catalogue-origins.js";
+import { overloadMutants } from "./catalogue-overload.js";
 import { plainMutants } from "./catalogue-plain.js";
 import { raftMutants } from "./catalogue-raft.js";
 import { redisMutants } from "./catalogue-redis.js";
@@ -41,6 +42,7 @@ export const catalogue: readonly Mutant[] = [
   ...failoverMutants,
   ...moveMutants,
   ...memoryMutants,
+  ...overloadMutants,
   ...splitMutants,
   ...mergeMutants,
   ...serviceMutants,

@@ -191,6 +191,7 @@ export class LeaseDriver {
         lagging: false,
         origins: this.#options.origins.report(now),
         raftTerm: this.#options.raftTerm(),
+        memory: this.#options.shards().memory.report,
       },
     });
     if (heartbeat.gaveUpThrough > gaveUpBefore) {

@@ -1,6 +1,7 @@
 // Evaluates cluster health and lists its problems. `health`, `status`, the console,
 // `/readyz/copies` and the alerts all use this function.
 
+import { decisiveDomain, type Location } from "./failure-domains.js";
 import { rangesText } from "./id-ranges.js";
 
 /** What can be seen of a cluster at one moment. */
@@ -22,6 +23,7 @@ export type HealthFacts = {
   /** The nodes that belong to the cluster, and those of them that do not answer. */
   readonly members: readonly string[];
   readonly silent: readonly string[];
+  readonly locations?: readonly (Location & { readonly id: string })[];
   readonly hasLeader: boolean;
   /** Who votes in the control plane; empty = not known. */
   readonly voters: readonly string[];
@@ -152,6 +154,11 @@ function voteProblems(facts: HealthFacts): Problem[] {
     problems.push(grave(`only ${voters.join(" and ")} ${who} stops the cluster: ${cure}`));
   } else if (voters.length === 2) {
     problems.push(remark("losing either of the two voters stops the cluster: add a third node"));
+  }
+  const domain = decisiveDomain(facts.locations ?? [], voters);
+  if (domain !== undefined) {
+    const share = `${domain.name} has ${domain.votes} of ${voters.length} voters`;
+    problems.push(remark(`${share}, so losing it stops the cluster: spread them over three`));
   }
   for (const id of lostVotes) {
     const cure = `\`cachectl raft remove ${id}\`, then \`raft promote ${id}\``;

@@ -63,10 +63,11 @@ export const clusterSettingHelp: Readonly<Record<SettingName, string>> = {
   auto_voters: "let the leader choose the Raft voters; a manual voter change turns this off",
   auto_balance: "rebalance shards automatically when a node joins",
   auto_split: "split hot or large shards automatically",
-  return_wait: "how long to wait for a gracefully stopped node before rebuilding its replicas",
+  return_wait: "how long rebuilds wait for a stopped node, or a failed one if they would evict",
   links: "remote clusters that invalidations with `wait: all` wait for, such as `us,ap`",
   journal: "durable writes are acknowledged once applied (`off`), `written` to disk, or `synced`",
-  recovery_timeout: "how long recovery of durable data waits for missing nodes; `none`: no limit",
+  recovery_timeout:
+    "how long durable or unevictable data waits for missing nodes; `none`: no limit",
   home: "region that hosts the primaries; `none` spreads replicas over all regions",
   survive: "failure domain to survive; `region` keeps one backup outside the home region",
   followers: "read replicas of each shard in every region that has no primary or backup of it",

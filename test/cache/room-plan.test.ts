@@ -60,6 +60,14 @@ it("does not take a mostly empty node for full when all its primaries fall silen
   expect(plan(replicas, silent).isFull).toBe(false);
 });
 
+it("demands no evictions because it is partitioned from its primaries", () => {
+  const replicas = [0, 1, 2].map((at) => replica(at, 270_000));
+  const silent = { held: 30_000, wanted: 80_000, isSilent: true };
+  const { isFull, shares } = plan(replicas, [{}, silent, silent]);
+  expect(isFull).toBe(false);
+  expect(shares.filter(({ room }) => room < 0)).toEqual([]);
+});
+
 it("never lets the grants that may be in force exceed the memory", () => {
   const bytes = fc.integer({ min: 0, max: 200_000 });
   const primaries = fc.array(fc.record({ used: bytes, held: bytes, wanted: bytes }), {

@@ -4,6 +4,8 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it } from "vitest";
+import { certifies } from "../../src/model/certified-name.js";
+import { nodeId } from "../../src/model/ids.js";
 import { CacheClient } from "../../src/sdk/index.js";
 import { parseFlags } from "../../src/server/config/flags.js";
 import { nodeFlags, readNodeConfig } from "../../src/server/config/node-config.js";
@@ -14,9 +16,9 @@ import { PortBlock } from "../support/port-block.js";
 
 function planned(processes: number, ...words: string[]): string[] {
   const flags = parseFlags(["--id", "a", "--data", "/d", ...words], nodeFlags);
-  return planProcesses(flags, readNodeConfig(flags, "/"), processes).map((each) =>
-    [...each].map(([name, value]) => `${name}=${value}`).join(" "),
-  );
+  return planProcesses(flags, readNodeConfig(flags, "/"), processes, (path) =>
+    path.includes("node-"),
+  ).map((each) => [...each].map(([name, value]) => `${name}=${value}`).join(" "));
 }
 
 it("shares memory out and gives each node its own name, ports, folder and certificate", () => {
@@ -44,14 +46,19 @@ it("shares memory out and gives each node its own name, ports, folder and certif
   );
 });
 
+it("shares a given zone, and the machine's certificate", () => {
+  const tls = ["--tls-cert", "/c/a.pem", "--tls-key", "/c/a.key", "--tls-ca", "/c/ca.pem"];
+  const [, second] = planned(2, "--zone", "rack-1", ...tls);
+  expect(second).toContain("zone=rack-1 tls-cert=/c/a.pem tls-key=/c/a.key");
+  const ids = ["a", "a-2", "a-64", "a-1", "a-65", "a-02", "a-2-2", "a2", "b-2"];
+  expect(ids.filter((id) => certifies(nodeId("a"), id))).toEqual(["a", "a-2", "a-64"]);
+});
+
 it("refuses what cannot be shared, and says why", () => {
-  expect(() => planned(2, "--zone", "rack-1")).toThrow(/omit --zone/);
   expect(() => planned(8, "--memory", "64mb")).toThrow(/too small for 8 processes/);
   expect(() => planned(2, "--memory", "64gb")).toThrow(/exceeds the 31gb/);
   expect(planned(2, "--memory", "62gb")).toHaveLength(2);
   expect(() => planned(2, "--http", "127.0.0.1:7402")).toThrow(/would use port 7402/);
-  const tls = ["--tls-cert", "/c/mine.pem", "--tls-key", "/c/mine.key", "--tls-ca", "/c/ca.pem"];
-  expect(() => planned(2, ...tls)).toThrow(/its own certificate.*as node-a\.pem/);
   expect(() => processesOf("many")).toThrow(/--processes is "many"/);
 });
 

@@ -214,7 +214,7 @@ const smallAmongLarge: Directed = {
 const replacement: Directed = {
   name: "replica-joins-a-full-node",
   rule: "§C2 a replica is filled once its node has made room",
-  knobs: { shards: 6, settings: twoCopies, nodeBytes: mib },
+  knobs: { shards: 6, settings: { ...twoCopies, returnWaitMs: 3000 }, nodeBytes: mib },
   script(stage) {
     create(stage, "pages", pool);
     write(stage, { namespace: "pages", count: 2 * perMib });
@@ -319,7 +319,92 @@ const moveOffFullNode: Directed = {
   },
 };
 
+/** The bytes of all shards, as their primaries hold them. */
+function storedBytes(stage: Stage): number {
+  const bytes = stage.cluster.control.newest.shards.map(
+    ({ id }) => stage.primary(id).running?.driver.shard(id)?.store.usage().bytes ?? 0,
+  );
+  return bytes.reduce((sum, more) => sum + more, 0);
+}
+
+function isRebuilt(stage: Stage, shard: number, without: SimNode): boolean {
+  return stage.shard(shard).inSync.filter(({ node }) => node !== without.id).length === 2;
+}
+
+const shortAbsence: Directed = {
+  name: "full-cache-outlasts-an-absence",
+  rule: "§6.8 a rebuild that would evict waits for the absent node",
+  knobs: { shards: 6, settings: twoCopies, nodeBytes: mib },
+  script(stage) {
+    create(stage, "pages", pool);
+    write(stage, { namespace: "pages", count: 2 * perMib });
+    stage.runFor(1000);
+    const before = storedBytes(stage);
+    for (const node of [stage.node(3), stage.leader()]) {
+      stage.cut([node], stage.others(node));
+      stage.runFor(6000);
+      stage.mend([node], stage.others(node));
+      stage.eventually("a whole cluster", () => stage.isWhole());
+    }
+    const left = storedBytes(stage);
+    stage.demand(left >= before, "I42", `${left} of ${before} bytes are left`);
+  },
+};
+
+const urgentRebuild: Directed = {
+  name: "full-cache-with-sessions",
+  rule: "§6.8 a shard with unevictable items is rebuilt at once",
+  knobs: { shards: 6, settings: twoCopies, nodeBytes: mib },
+  script(stage) {
+    create(stage, "pages", pool);
+    create(stage, "sessions", { ...pool, eviction: "none", write_concern: "insync" });
+    const lost = stage.node(3);
+    const shard = shardLedBy(stage, lost);
+    write(stage, { namespace: "sessions", count: 1, shards: [shard] });
+    write(stage, { namespace: "pages", count: 2 * perMib });
+    stage.kill(lost);
+    stage.eventually("a second replica of the sessions", () => isRebuilt(stage, shard, lost));
+  },
+};
+
+const stalledSessions: Directed = {
+  name: "last-replica-of-sessions-stalls",
+  rule: "§6.7 a shard that may hold unevictable items waits for recovery_timeout",
+  knobs: { settings: { ...twoCopies, copies: 1, coldAfterMs: 1000, recoveryTimeoutMs: 8000 } },
+  script(stage) {
+    create(stage, "sessions", { ...pool, eviction: "none" });
+    const { id } = stage.shardOffLeader();
+    const holder = stage.primary(id);
+    const sessions = write(stage, { namespace: "sessions", count: 2, shards: [id] });
+    stage.pause(holder);
+    stage.runFor(6000);
+    stage.resume(holder);
+    stage.eventually("a whole cluster", () => stage.isWhole());
+    demandKept(stage, "sessions", sessions);
+    stage.kill(holder);
+    stage.eventually("a cold start", () =>
+      stage.others(holder).some((one) => stage.serves(one, id)),
+    );
+  },
+};
+
+const idleNamespace: Directed = {
+  name: "idle-namespace-beside-a-busy-one",
+  rule: "§C2 a namespace that nobody uses gives up its memory",
+  knobs: { nodeBytes: 2 * mib },
+  script(stage) {
+    create(stage, "old", pool);
+    create(stage, "pages", pool);
+    write(stage, { namespace: "old", count: 2 * perMib });
+    demandKept(stage, "pages", write(stage, { namespace: "pages", count: 72 }));
+  },
+};
+
 export const fullCacheScenarios: readonly Directed[] = [
+  shortAbsence,
+  urgentRebuild,
+  stalledSessions,
+  idleNamespace,
   moveOffFullNode,
   readsSurviveFailover,
   unheardGrant,

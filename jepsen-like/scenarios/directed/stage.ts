@@ -102,8 +102,10 @@ export class Stage {
     this.eventually("a whole cluster", () => missingForLiveness(this.cluster) === undefined);
     for (const namespace of workloadNamespaces) {
       const { name } = namespace;
+      // Unevictable items delay cold starts, which would hide the other rules that do.
+      const { eviction: _, ...config } = configOf(namespace);
       this.admin(this.node(1), `namespace ${name}`, (admin, options, done) => {
-        admin.createNamespace({ name, config: configOf(namespace) }, options, done);
+        admin.createNamespace({ name, config }, options, done);
       });
     }
     const { regions } = this.cluster.knobs;

@@ -137,7 +137,24 @@ const drainedStops: Directed = {
   },
 };
 
+const crowded: Directed = {
+  name: "voters-begin-in-one-zone",
+  rule: "§3 R11 votes move until no zone has more than necessary",
+  knobs: { nodes: 7, voters: 3, autoVoters: true, zones: [..."aaabbcc"] },
+  script(stage) {
+    const first = [1, 2, 3].map((number) => stage.node(number));
+    stage.eventually("a majority of the votes outside the first zone", () => {
+      if (stage.cluster.leader() === undefined) return false;
+      return voters(stage).filter((id) => first.every((node) => node.id !== id)).length >= 3;
+    });
+    stage.runFor(1000);
+    for (const node of first) stage.kill(node);
+    stage.eventually("a leader and a shard that serves", () => answers(stage));
+  },
+};
+
 export const voterCareScenarios: readonly Directed[] = [
+  crowded,
   grown,
   byHand,
   shrunk,

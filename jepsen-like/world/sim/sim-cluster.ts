@@ -66,6 +66,8 @@ export type ClusterKnobs = {
   readonly nodeBytes?: number;
   /** The last node's, if it differs. */
   readonly lastNodeBytes?: number;
+  /** The zones of the first nodes. Default: each has its own. */
+  readonly zones?: readonly string[];
   /** Whether the control plane assigns votes automatically; default: no. */
   readonly autoVoters?: boolean;
   /** Whether the voters know each other only by name, and all nodes are voters. */
@@ -402,6 +404,7 @@ export class SimCluster {
       disk: knobs.disk,
       clockRate: 1 + side * spread,
       timerLateMsMax: knobs.timerLateMsMax,
+      zone: knobs.zones?.[number - 1],
       itemBytesMax: (number === knobs.nodes ? knobs.lastNodeBytes : undefined) ?? knobs.nodeBytes,
       tap: (engine, of) => tapEngine(engine, of, this.#tap()),
       requestMs: knobs.requestMs,

@@ -79,6 +79,7 @@ export type RecoveredGroup = {
 export type SimNodeOptions = {
   readonly id: NodeId;
   readonly region: string;
+  readonly zone?: string | undefined;
   readonly isWitness: boolean;
   readonly scheduler: Scheduler;
   readonly random: Random;
@@ -579,7 +580,7 @@ export class SimNode {
       address,
       httpAddress: `${id}:7501`,
       region: this.#options.region,
-      zone: id,
+      zone: this.#options.zone ?? id,
       memoryBytes: this.#options.isWitness ? 0 : memoryBytes,
       peers: new Map(),
       seed,

@@ -72,6 +72,8 @@ export type RoomPlan = {
     RoomTerms,
     "hasColderPeer" | "defersToPeer"
   >)[];
+  /** What more replicas could take without any eviction. */
+  readonly freeBytes: number;
   readonly pinnedRoom: number;
   readonly largestWrite: number;
   readonly evictsFrom: number;
@@ -112,13 +114,18 @@ export function planRoom(whole: RoomBasis): RoomPlan {
   });
   const free = target - used;
   const largestWrite = Math.max(0, free + pool + fixed);
-  const needs = claimants.map(({ wanted }) => (wanted <= largestWrite ? wanted : 0));
+  // A grant would not reach a silent primary, so nothing is evicted for its last wish.
+  const needs = claimants.map(({ wanted, isSilent }) =>
+    wanted <= largestWrite && !isSilent ? wanted : 0,
+  );
   const stuck = sum(claimants, ({ held, isSilent }) => (isSilent ? held : 0));
   const fullBelow = capacity * fullPart + stuck + sum(needs, (bytes) => bytes);
-  const isFull = free < fullBelow;
+  // Room that silent primaries hold cannot be granted again, but it is no reason to collect debts.
+  const isFull = free < fullBelow - stuck;
   const grantable = free - unexplainedBytes(basis, counted);
   const spare = Math.max(0, grantable - capacity * fullPart) / Math.max(1, 2 * claimants.length);
-  const evictsFrom = isFull ? 0 : free < capacity * nearlyFullPart ? Math.ceil(spare) : capacity;
+  const evictsFrom =
+    free < fullBelow ? 0 : free < capacity * nearlyFullPart ? Math.ceil(spare) : capacity;
   const top = Math.max(0, ...givers.map(levelOf));
   const wishes = claimants.map(({ isEvicting }, at) => {
     const giver = givers[at]!;
@@ -142,6 +149,7 @@ export function planRoom(whole: RoomBasis): RoomPlan {
         giver.score < capacity * defers.belowPart &&
         (top - levelOf(giver) * defers.from) * giver.slots > capacity * movedPart,
     })),
+    freeBytes: Math.max(0, Math.floor(free)),
     pinnedRoom: Math.floor(pinnedMax - poolPinned),
     largestWrite: Math.floor(largestWrite),
     evictsFrom,

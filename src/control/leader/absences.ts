@@ -1,5 +1,6 @@
 // Decides when an absent node's replicas are rebuilt elsewhere (PROTOCOL §6.8, §12): after
-// `return_wait` if it shut down gracefully, and otherwise after a short delay.
+// `return_wait` if it shut down gracefully, and otherwise after a short delay, unless that would
+// evict items (placement/rebuild-cost.ts).
 
 import { after, type Instant } from "../../base/time.js";
 import type { NodeId } from "../../model/ids.js";

@@ -3,6 +3,7 @@
 
 import { after, type Duration, type Instant } from "../../base/time.js";
 import type { NodeId, ShardId } from "../../model/ids.js";
+import { isVolatile } from "../../model/namespace-config.js";
 import {
   expectationOf,
   followersOf,
@@ -11,6 +12,7 @@ import {
 } from "../../model/shard-map.js";
 import type { FailoverItem } from "../commands/command.js";
 import type { ControlState } from "../state/control-state.js";
+import { hasItemsIn } from "../state/durable-namespaces.js";
 import { isEligible } from "../state/registry.js";
 import { heirlessShards } from "./failover.js";
 import type { IndirectProbe } from "./indirect-probe.js";
@@ -157,6 +159,12 @@ export class ColdStarts {
     const patienceMs = isRegionLost ? Math.max(regionPatienceMs, coldAfterMs) : coldAfterMs;
     // ⚑ cold-start-waits
     if (!time.hasCome(after(since, patienceMs))) return false;
+    const { recoveryTimeoutMs, onHomeLost } = state.settings;
+    const startsEmpty = !isRegionLost || onHomeLost === "cold";
+    // ⚑ unevictable-is-awaited
+    if (startsEmpty && mayHoldUnevictableItems(shard, state)) {
+      if (recoveryTimeoutMs === 0 || !time.hasCome(after(since, recoveryTimeoutMs))) return false;
+    }
     // ⚑ heard-copy-is-awaited
     return hearing.areSilent(absent, cluster);
   }
@@ -178,6 +186,19 @@ export class ColdStarts {
 
 function mayHoldDirtyItems({ namespaces }: ControlState): boolean {
   return [...namespaces.values()].some(({ config }) => config.writePolicy === "write_behind");
+}
+
+/**
+ * Decided by configuration, since the first such item may be newer than any report. A cold start
+ * does not empty a durable namespace: it closes it until its data is recovered (PROTOCOL §21).
+ */
+function mayHoldUnevictableItems({ slots }: Shard, { namespaces }: ControlState): boolean {
+  for (const namespace of namespaces.values()) {
+    const { eviction, durable } = namespace.config;
+    const keepsItems = eviction === "none" || isVolatile(eviction);
+    if (keepsItems && !durable && hasItemsIn(namespace, slots)) return true;
+  }
+  return false;
 }
 
 /** Nodes that must not be given a shard now. */

@@ -1,9 +1,10 @@
 // Chooses the Raft voters (PROTOCOL R11), so that a cluster that has grown tolerates as many
 // failures as one created at that size. Pure.
 
+import { machineOf } from "../../model/failure-domains.js";
 import type { NodeId } from "../../model/ids.js";
 import type { ControlState, NodeRecord } from "../state/control-state.js";
-import { spreadProblem } from "./vote-spread.js";
+import { spreadProblem, type VoteSwap } from "./vote-spread.js";
 
 /**
  * How many nodes vote in a cluster of this size. Always odd: one more voter would not tolerate
@@ -45,17 +46,49 @@ export function nextVoters(
   return spoils ? [] : chosen;
 }
 
-/** The node whose region, then whose zone, has the fewest placed nodes. */
+/**
+ * The next vote to move to a zone or machine with fewer voters. It stays in its region, so this
+ * never undoes vote-spread.ts. Every move lowers the number of voters that fail together, so the
+ * moves come to an end.
+ * @param leader keeps its vote if another one can move instead
+ */
+export function nextZoneSwap(
+  { nodes }: Pick<ControlState, "nodes">,
+  voters: readonly NodeId[],
+  candidates: readonly NodeId[],
+  leader: NodeId,
+): VoteSwap | undefined {
+  const placed = voters.flatMap((id) => nodes.get(id) ?? []);
+  const able = candidates.flatMap((id) => nodes.get(id) ?? []);
+  let best: { readonly swap: VoteSwap; readonly gain: number } | undefined;
+  for (const voter of placed.toSorted(
+    (a, b) => Number(a.id === leader) - Number(b.id === leader),
+  )) {
+    const others = placed.filter((one) => one !== voter);
+    const present = crowdAt(voter, others);
+    for (const node of able) {
+      if (node.state !== "ACTIVE" || node.region !== voter.region) continue;
+      const gain = present - crowdAt(node, others);
+      if (gain > (best?.gain ?? 0)) best = { swap: { add: node.id, remove: voter.id }, gain };
+    }
+  }
+  return best?.swap;
+}
+
 function leastCrowded(
   nodes: readonly NodeRecord[],
   placed: readonly NodeRecord[],
 ): NodeRecord | undefined {
-  const crowd = ({ region, zone }: NodeRecord): number => {
-    const inRegion = placed.filter((one) => one.region === region);
-    const inZone = inRegion.filter((one) => one.zone === zone);
-    return inRegion.length * (placed.length + 1) + inZone.length;
-  };
-  return nodes.toSorted((a, b) => crowd(a) - crowd(b))[0];
+  return nodes.toSorted((a, b) => crowdAt(a, placed) - crowdAt(b, placed))[0];
+}
+
+/** Orders nodes by the placed ones in their region, then in their zone, then on their machine. */
+function crowdAt(node: NodeRecord, placed: readonly NodeRecord[]): number {
+  const inRegion = placed.filter((one) => one.region === node.region);
+  const inZone = inRegion.filter((one) => one.zone === node.zone);
+  const onMachine = inRegion.filter((one) => machineOf(one) === machineOf(node));
+  const base = placed.length + 1;
+  return (inRegion.length * base + inZone.length) * base + onMachine.length;
 }
 
 /**

@@ -92,6 +92,14 @@ const originGrant = struct({
   ...lostPermits.fields,
 });
 
+/** What the leader needs to decide whether rebuilding replicas would evict items. */
+const memoryReport = struct({
+  /** The bytes that more replicas could take without any eviction. */
+  freeBytes: counter(),
+  /** The shards whose primary this process is. */
+  shards: list(struct({ shard: counter<ShardId>(), bytes: counter(), hasUnevictable: flag })),
+});
+
 /** The part of a heartbeat that the driver provides. */
 const heartbeatContent = struct({
   /** `appliedIndex` of the node's control state, and the state's hash there. */
@@ -110,6 +118,7 @@ const heartbeatContent = struct({
   origins: lackable(since(2, optional(list(originReport)), undefined), undefined),
   /** The node's Raft term when it sent this: then it had not voted for a later leader. */
   raftTerm: lackable(since(2, optional(counter<Term>()), undefined), undefined),
+  memory: lackable(since(5, optional(memoryReport), undefined), undefined),
 });
 
 /** Every message of peer kind "lease". Add new kinds at the end: the position is the number. */
@@ -213,6 +222,7 @@ export type ReleasedShard = ValueOf<typeof releasedShard>;
 export type ServeAfter = ValueOf<typeof serveAfter>;
 export type PositionReport = ValueOf<typeof positionReport>;
 export type OriginReport = ValueOf<typeof originReport>;
+export type MemoryReport = ValueOf<typeof memoryReport>;
 export type OriginGrant = ValueOf<typeof originGrant>;
 export type HeartbeatContent = ValueOf<typeof heartbeatContent>;
 export type LeaseMessage = ValueOf<typeof leaseMessage>;

@@ -3,9 +3,10 @@
 import { type Instant, longAgo } from "../../base/time.js";
 import type { RoomPlan } from "../../cache/budget/room-plan.js";
 import { Allowances } from "../../compat/allowances.js";
+import type { MemoryReport } from "../../control/lease/message.js";
 import { type ControlState, initialControlState } from "../../control/state/control-state.js";
 import type { NodeId, ShardId } from "../../model/ids.js";
-import { grantsSince } from "../../model/memory/room.js";
+import { grantsSince, pinnedOf } from "../../model/memory/room.js";
 import { copiesOf, hasMember, holdersOf, type Member, type Shard } from "../../model/shard-map.js";
 import type { CacheEngine } from "../../model/shard-store.js";
 import type { Logger } from "../../ports/logger.js";
@@ -45,6 +46,8 @@ export class MemoryDriver {
   isRoomGranted = false;
   /** See {@link RoomPlan.isShort}. */
   isShort = false;
+  /** For the next heartbeat. */
+  report: MemoryReport | undefined = undefined;
   readonly #options: MemoryDriverOptions;
   readonly #drivers: ReadonlyMap<ShardId, ShardDriver>;
   readonly #reads: ReadSharing;
@@ -123,7 +126,15 @@ export class MemoryDriver {
     this.accounts.settle(now);
     this.#receiveLocal(now);
     if (!this.#grants.isStale) return;
-    const plan = this.#grants.settle(this.#contents(), now);
+    const contents = this.#contents();
+    const plan = this.#grants.settle(contents, now);
+    const shards = contents.replicas
+      .filter(({ primary }) => primary === this.#options.self.node)
+      .map(({ shard, usage }) => {
+        const bytes = Math.max(0, Math.ceil(usage.bytes));
+        return { shard, bytes, hasUnevictable: pinnedOf(usage) > 0 };
+      });
+    this.report = { freeBytes: Math.min(plan.freeBytes, Number.MAX_SAFE_INTEGER), shards };
     this.#show(plan);
     this.isShort = plan.isShort;
     for (const shard of plan.shed) {

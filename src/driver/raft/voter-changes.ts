@@ -6,7 +6,7 @@ import { after, type Instant, longAgo } from "../../base/time.js";
 import { type Command, firstVersionOf } from "../../control/commands/command.js";
 import { nextVoterStep } from "../../control/leader/gone-voters.js";
 import { nextSwap } from "../../control/leader/vote-spread.js";
-import { bySpread, nextVoters } from "../../control/leader/voters.js";
+import { bySpread, nextVoters, nextZoneSwap } from "../../control/leader/voters.js";
 import type { ControlState } from "../../control/state/control-state.js";
 import { CacheError } from "../../model/cache-error.js";
 import { type NodeId, nodeNameOrNone } from "../../model/ids.js";
@@ -179,7 +179,7 @@ export class VoterChanges {
     return raft.proposeMembership({ kind: "changeVoters", voters: plan.voters }, now).ok;
   }
 
-  /** Moves a vote to where the home region needs it, or the one that is to be home next. */
+  /** Moves a vote to where the present or next home region needs it, or out of a crowded zone. */
   #spreadVotes(
     { nodes, settings, clusterVersion }: ControlState,
     candidates: readonly NodeId[],
@@ -191,7 +191,9 @@ export class VoterChanges {
     const voters = status.membership.voters.map(({ id }) => id);
     const wanted = { nodes, settings: { ...settings, home: this.home.regionAt(now) } };
     // ⚑ home-has-votes
-    const swap = nextSwap(wanted, voters, candidates);
+    const forHome = nextSwap(wanted, voters, candidates);
+    // ⚑ votes-leave-crowded-zones
+    const swap = forHome ?? nextZoneSwap(wanted, voters, candidates, self);
     if (swap === undefined) return false;
     const wish = { add: [swap.add], remove: [swap.remove], force: false };
     const plan = planVoters(status, self, wish, after(now, -silenceMs));

@@ -2,7 +2,7 @@
 // of the expected peer.
 
 import type { ChannelCredentials } from "@grpc/grpc-js";
-import { certifiedNameOf } from "../../model/certified-name.js";
+import { certifiedNameOf, certifies } from "../../model/certified-name.js";
 import type { NodeId } from "../../model/ids.js";
 import type { DialSecurity } from "../../stream/dialed-stream.js";
 import { channelCredentials } from "../../stream/grpc-stream.js";
@@ -18,7 +18,8 @@ export function securityFor(material: TlsMaterial, peer?: NodeId): DialSecurity 
     // Names in certificates of nodes are the cluster's own, so addresses may change.
     checkServerIdentity: (_host, { subjectaltname }) => {
       const named = certifiedNameOf(subjectaltname ?? "", 0);
-      if (named?.kind === "node" && (peer === undefined || named.name === peer)) return undefined;
+      if (named?.kind === "node" && (peer === undefined || certifies(named.name, peer)))
+        return undefined;
       const subject = named === undefined ? "no node" : `${named.kind} ${named.name}`;
       return new Error(`its certificate names ${subject}, not ${peer ?? "a node"}`);
     },

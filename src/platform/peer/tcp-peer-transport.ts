@@ -3,6 +3,7 @@
 
 import { status } from "@grpc/grpc-js";
 import type { cache } from "../../gen/messages.js";
+import { certifies } from "../../model/certified-name.js";
 import { type ClusterVersion, spokenVersions } from "../../model/cluster-version.js";
 import { type ClusterId, isNodeId, type NodeId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
@@ -305,7 +306,7 @@ export class TcpPeerTransport implements PeerTransport {
     if (!hello) return "the first frame must be a handshake";
     if (hello.to !== self) return `connected to the wrong node: this is ${self}, not ${hello.to}`;
     if (!isNodeId(hello.from)) return "the sender has no valid node id";
-    if (proven !== undefined && hello.from !== proven) {
+    if (proven !== undefined && !certifies(proven, hello.from)) {
       return `the sender claims to be ${hello.from}, but its certificate names ${proven}`;
     }
     return this.#hello.obstacle(hello.from, factsOf(hello));

@@ -2,7 +2,7 @@
 
 import { Guard } from "../../api/admission/guard.js";
 import type { NodeDriver } from "../../driver/node.js";
-import type { CertifiedName } from "../../model/certified-name.js";
+import { type CertifiedName, certifies } from "../../model/certified-name.js";
 import { systemClock } from "../../platform/system-clock.js";
 import { TlsListener } from "../../platform/tls-listener.js";
 import { TlsFileError, TlsMaterial } from "../../platform/tls-material.js";
@@ -32,7 +32,7 @@ export async function openMaterial(config: Pick<NodeConfig, "id" | "tls">): Prom
     throw error instanceof TlsFileError ? new UsageError(error.message) : error;
   }
   const { name } = material;
-  if (name?.kind === "node" && name.name === id) return material;
+  if (name?.kind === "node" && certifies(name.name, id)) return material;
   throw new UsageError(
     `${tls.cert} is for ${nameText(name)}, not for node ${id}; ` +
       `create a certificate with \`holdfast cert node ${id}\``,

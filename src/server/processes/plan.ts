@@ -1,7 +1,8 @@
 // Derives each node's flags for `holdfast --processes N`. The first node uses the given flags, so N
 // can change later. The others get numbered ids, the following ports, and subdirectories of its
-// data directory. All share one zone, so a shard's replicas go to different machines if possible.
+// data directory. All share one zone, by default a zone of their own.
 
+import { existsSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { isNodeId } from "../../model/ids.js";
@@ -23,12 +24,13 @@ export function processesOf(text: string): number {
  * @param config what `given` comes to
  * @throws {UsageError} when they cannot be shared out
  */
-export function planProcesses(given: Flags, config: NodeConfig, processes: number): Flags[] {
+export function planProcesses(
+  given: Flags,
+  config: NodeConfig,
+  processes: number,
+  exists: (path: string) => boolean = existsSync,
+): Flags[] {
   const { id, memoryBytes, zone, voters, founders, join: joined } = config;
-  if (zone !== id) {
-    const why = "to keep a shard's replicas on different machines";
-    throw new UsageError(`--processes makes this machine a zone, ${why}; omit --zone`);
-  }
   const memory = Math.floor(memoryBytes / processes);
   if (memory < memoryMin) {
     throw new UsageError(`--memory is too small for ${processes} processes of at least 16mb each`);
@@ -41,7 +43,7 @@ export function planProcesses(given: Flags, config: NodeConfig, processes: numbe
     // The file that all read may ask for several, too.
     if (given.has("config")) flags.set("processes", "1");
     else flags.delete("processes");
-    flags.set("zone", id).set("memory", `${memory}`);
+    flags.set("zone", zone).set("memory", `${memory}`);
     // Unless told otherwise, the other machines of the list run as many.
     if (config.nodes === Math.max(1, first)) flags.set("nodes", `${config.nodes * processes}`);
     if (at === 0) return flags;
@@ -53,7 +55,12 @@ export function planProcesses(given: Flags, config: NodeConfig, processes: numbe
     }
     if (config.redisProxy !== "") flags.set("redis-proxy", later(config.redisProxy, at));
     if (isAlone) flags.set("voters", `${id}@${config.advertise}`);
-    if (config.tls !== undefined) {
+    // Without a certificate of its own, it uses that of the first node.
+    if (
+      config.tls !== undefined &&
+      exists(ownFile(config.tls.cert, id, own)) &&
+      basename(config.tls.cert).includes(id)
+    ) {
       flags.set("tls-cert", ownFile(config.tls.cert, id, own));
       flags.set("tls-key", ownFile(config.tls.key, id, own));
     }
@@ -71,14 +78,9 @@ function later(address: string, by: number): string {
   throw new UsageError(`process ${by + 1} would need a port above 65535; lower that of ${address}`);
 }
 
-/** Each node has a certificate of its own, in a file that is named after it. */
+/** The path that a node's own certificate or key would have, beside that of the first node. */
 function ownFile(path: string, id: string, own: string): string {
-  const file = basename(path);
-  if (file.includes(id)) return join(dirname(path), file.replace(id, own));
-  throw new UsageError(
-    "each process needs its own certificate, so the file names must contain the node ID, " +
-      `such as node-${id}.pem; ${file} does not`,
-  );
+  return join(dirname(path), basename(path).replace(id, own));
 }
 
 function demandDistinct(all: readonly Flags[], first: NodeConfig): void {

@@ -64,6 +64,7 @@ export function healthFacts(sources: HealthSources): HealthFacts {
     recovering: recoveringNamespaces(state),
     members: members.map(({ id }) => id),
     silent: members.filter(({ id }) => !answers(id)).map(({ id }) => id),
+    locations: members,
     hasLeader: leader !== undefined,
     voters,
     silentVoters: voters.filter((id) => !answers(id)),

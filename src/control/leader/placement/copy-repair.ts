@@ -24,6 +24,7 @@ import type { ProposalBook } from "../proposals.js";
 import type { LeaderView } from "../roster.js";
 import { planCopies } from "./copy-plans.js";
 import { groupOf } from "./departures.js";
+import { affordablePlans } from "./rebuild-cost.js";
 
 type CopyChange = ChangeCopies["items"][number];
 type DropItem = DropRequest["items"][number];
@@ -67,11 +68,16 @@ export class CopyRepair {
     const { state, roster } = cluster;
     const { lost, awaited } = absent;
     const all = new Set([...lost, ...awaited]);
-    const needs = awaited.size === 0 ? undefined : needsOf(state);
+    const gone = new Set(
+      [...lost].filter((node) => !absent.away.has(node) || state.nodes.get(node)?.drained),
+    );
+    const needs = awaited.size === 0 && gone.size === lost.size ? undefined : needsOf(state);
+    const hasEnough = (shard: Shard): boolean =>
+      needs !== undefined && mayWait(shard, { needs, absent }, state);
     const lacking = { short: [] as Shard[], urgent: [] as Shard[], stranded: [] as Shard[] };
     for (const shard of state.shards) {
       if (book.isShardBusy(shard.id) || !roster.isServed(shard)) continue;
-      const isUrgent = needs !== undefined && !mayWait(shard, { needs, absent }, state);
+      const isUrgent = awaited.size > 0 && !hasEnough(shard);
       const excluded = isUrgent ? all : lost;
       const sites = this.#sitesLacking(shard, excluded, state);
       const isShort = sites.length > 0;
@@ -90,8 +96,10 @@ export class CopyRepair {
         ? []
         : planCopies(state, shards, excluded, (shard) => this.#leaving(shard));
     const draining = [...state.nodes.values()].filter((node) => node.state === "DRAINING");
+    const canWait = (shard: Shard): boolean =>
+      hasEnough(shard) && this.#sitesLacking(shard, gone, state).length === 0;
     const plans = [
-      ...plan(lacking.short, lost),
+      ...affordablePlans(plan(lacking.short, lost), canWait, cluster),
       ...plan(lacking.urgent, all),
       ...plan(lacking.stranded, new Set([...all, ...draining.map(({ id }) => id)])),
     ];

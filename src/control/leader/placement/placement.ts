@@ -1,13 +1,12 @@
 // Places shards on nodes by consistent hashing with bounded loads, spreading replicas across
-// regions and zones.
+// regions, zones and machines.
 
+import { type Location, machineOf, zoneOf } from "../../../model/failure-domains.js";
 import type { NodeId } from "../../../model/ids.js";
 import { type Ring, ringOf } from "./ring.js";
 
-export type PlacementNode = {
+export type PlacementNode = Location & {
   readonly id: NodeId;
-  readonly region: string;
-  readonly zone: string;
   readonly memoryBytes: number;
 };
 
@@ -73,6 +72,7 @@ export class Ground {
   readonly #byId: ReadonlyMap<NodeId, PlacementNode>;
   readonly #regions: number;
   readonly #zones: number;
+  readonly #machines: number;
 
   /** @param holders all nodes that may hold copies, including those that may not own new ones */
   constructor(nodes: readonly PlacementNode[], holders: readonly PlacementNode[] = nodes) {
@@ -81,6 +81,7 @@ export class Ground {
     this.#byId = new Map(holders.map((node) => [node.id, node]));
     this.#regions = new Set(nodes.map((node) => node.region)).size;
     this.#zones = new Set(nodes.map(zoneOf)).size;
+    this.#machines = new Set(nodes.map(machineOf)).size;
   }
 
   /** The nodes that may own a shard: first those in `first`, then all in ring order. */
@@ -91,8 +92,8 @@ export class Ground {
 
   /**
    * The next owner of a shard, apart from `taken` and `barred`: in a new region, else a new zone,
-   * else anywhere. Among equals the first of `candidates` below its bound, or the one least above
-   * it.
+   * else on a new machine. Among equals the first of `candidates` below its bound, or the one least
+   * above it.
    */
   next(
     candidates: Iterable<NodeId>,
@@ -103,13 +104,20 @@ export class Ground {
     const owners = taken.flatMap((id) => this.#byId.get(id) ?? []);
     const regions = new Set(owners.map((node) => node.region));
     const zones = new Set(owners.map(zoneOf));
+    const machines = new Set(owners.map(machineOf));
     // The best rank that can exist; a node that has it ends the search.
-    const spread = (regions.size < this.#regions ? 0 : 2) + (zones.size < this.#zones ? 0 : 1);
+    const spread =
+      (regions.size < this.#regions ? 0 : 4) +
+      (zones.size < this.#zones ? 0 : 2) +
+      (machines.size < this.#machines ? 0 : 1);
     let best: { node: NodeId; rank: number; load: number } | undefined;
     for (const id of candidates) {
       const node = this.#byId.get(id);
       if (node === undefined || taken.includes(id) || id === barred) continue;
-      const rank = (regions.has(node.region) ? 2 : 0) + (zones.has(zoneOf(node)) ? 1 : 0);
+      const rank =
+        (regions.has(node.region) ? 4 : 0) +
+        (zones.has(zoneOf(node)) ? 2 : 0) +
+        (machines.has(machineOf(node)) ? 1 : 0);
       const load = loads.isBelowBound(id) ? 0 : loads.relative(id);
       if (best !== undefined && (rank > best.rank || (rank === best.rank && load >= best.load))) {
         continue;
@@ -193,9 +201,4 @@ export class Loads {
 
 function weightOf(node: PlacementNode): number {
   return Math.max(1, node.memoryBytes);
-}
-
-/** Includes the region: zones of different regions may have the same name. */
-export function zoneOf(node: PlacementNode): string {
-  return JSON.stringify([node.region, node.zone]);
 }

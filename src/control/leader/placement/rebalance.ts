@@ -1,5 +1,6 @@
 // Plans the fewest moves that give every node its share of replicas. Pure and deterministic.
 
+import { machineOf, zoneOf } from "../../../model/failure-domains.js";
 import type { NodeId, ShardId } from "../../../model/ids.js";
 import { limits } from "../../../model/limits.js";
 import {
@@ -13,7 +14,7 @@ import type { ControlState, NodeRecord } from "../../state/control-state.js";
 import { movesByShard } from "../../state/operation.js";
 import { holdsItems, memberOf } from "../../state/registry.js";
 import { isAt, type Site, sitesOf } from "../../state/sites.js";
-import { tolerance, zoneOf } from "./placement.js";
+import { tolerance } from "./placement.js";
 import { type Ring, ringOf } from "./ring.js";
 
 /** Moves one copy, or only the primary's role if `to` has a copy already. */
@@ -101,7 +102,7 @@ export function loadsOf(
 type Placement = { holders: NodeId[]; primary: NodeId | undefined };
 
 /** A zone's name counts within its region. */
-type Spot = { readonly region: string; readonly zone: string };
+type Spot = { readonly region: string; readonly zone: string; readonly machine: string };
 
 function placementAfter(
   shard: Shard,
@@ -159,7 +160,7 @@ class Board {
     this.#spots = new Map(
       [...state.nodes.values()].map((node) => [
         node.id,
-        { region: node.region, zone: zoneOf(node) },
+        { region: node.region, zone: zoneOf(node), machine: machineOf(node) },
       ]),
     );
     const moving = movesByShard(state.underWay);
@@ -302,12 +303,14 @@ class Board {
     return isLed && hasMember(shard.inSync, memberOf(to)) ? shard.id : undefined;
   }
 
-  /** Different regions and zones among the holders, regions first. */
+  /** Different regions, zones and machines among the holders, in this order. */
   #spread(holders: readonly NodeId[]): number {
     const sites = holders.flatMap((id) => this.#spots.get(id) ?? []);
     const regions = new Set(sites.map(({ region }) => region)).size;
     const zones = new Set(sites.map(({ zone }) => zone)).size;
-    return regions * (holders.length + 1) + zones;
+    const machines = new Set(sites.map(({ machine }) => machine)).size;
+    const base = holders.length + 1;
+    return (regions * base + zones) * base + machines;
   }
 
   #make(

@@ -1,0 +1,47 @@
+// Mutation tests for the rules that keep a slow node or an overload from becoming an outage.
+
+import { alwaysFalse, alwaysTrue, dropped, valued } from "./change.js";
+import type { Mutant } from "./mutant.js";
+
+export const overloadMutants: readonly Mutant[] = [
+  {
+    name: "rebuild-evicts",
+    rule: "§6.8 a rebuild that would evict waits for the absent node",
+    at: "rebuild-evicts-nothing",
+    change: alwaysTrue,
+    scenarios: ["full-cache-outlasts-an-absence"],
+    seedsMax: 3,
+  },
+  {
+    name: "unevictable-rebuild-waits",
+    rule: "§6.8 a shard with unevictable items is rebuilt at once",
+    at: "unevictable-is-rebuilt-at-once",
+    change: dropped,
+    scenarios: ["full-cache-with-sessions"],
+    seedsMax: 3,
+  },
+  {
+    name: "unevictable-starts-cold",
+    rule: "§6.7 a shard that may hold unevictable items waits for recovery_timeout",
+    at: "unevictable-is-awaited",
+    change: alwaysFalse,
+    scenarios: ["last-replica-of-sessions-stalls"],
+    seedsMax: 3,
+  },
+  {
+    name: "votes-stay-in-one-zone",
+    rule: "§3 R11 votes move until no zone has more than necessary",
+    at: "votes-leave-crowded-zones",
+    change: valued("forHome"),
+    scenarios: ["voters-begin-in-one-zone"],
+    seedsMax: 3,
+  },
+  {
+    name: "idle-namespace-keeps-its-share",
+    rule: "§C2 a namespace that nobody uses gives up its memory",
+    at: "idle-namespace-pays",
+    change: valued("0"),
+    scenarios: ["idle-namespace-beside-a-busy-one"],
+    seedsMax: 3,
+  },
+];
