@@ -2,12 +2,14 @@
 // the exit code, for scripts and container health checks.
 
 import type { Command } from "commander";
+import { itemsPart, poolPart } from "../../src/model/memory/room.js";
 import { remedyFor } from "../../src/model/redis-rejections.js";
+import { slowNodeProblems } from "../../src/model/slow-nodes.js";
 import { CacheError, type ClusterStatus } from "../../src/sdk/index.js";
 import type { Context } from "../context.js";
 import { type ExitCode, exitCodes } from "../exit-code.js";
 import { doubtOf, healthIn } from "../output/health.js";
-import { facts, timeText } from "../output/table.js";
+import { facts, sizeText, timeText } from "../output/table.js";
 import type { RegisterVerb } from "../verb.js";
 import { emitNext, watch } from "../watch.js";
 import { upgradeText } from "./cluster.js";
@@ -73,7 +75,9 @@ function statusRecord(status: ClusterStatus) {
   const waits = recovering.length === 0 ? {} : { recovering };
   const head = { clusterId, leader, term, mapVersion, nodes, shards, ...waits };
   const { redisRejections = {} } = status;
-  return { ...head, ...versions, lostVotes, redisRejections, ...regions, ...doubt };
+  const slowNodes = slowNodeProblems(status.delays ?? []).map(({ text }) => text);
+  const slow = slowNodes.length === 0 ? {} : { slowNodes };
+  return { ...head, ...versions, lostVotes, redisRejections, ...slow, ...regions, ...doubt };
 }
 
 function homeText({ regions, nodes, shards }: ClusterStatus): [string, string][] {
@@ -93,6 +97,20 @@ function homeText({ regions, nodes, shards }: ClusterStatus): [string, string][]
   return [["home", `${home}; writes survive the loss of a ${survived}`]];
 }
 
+/** Explains why a full cluster holds less than its `--memory`. */
+function memoryText({ nodes, itemBytes }: ClusterStatus): [string, string][] {
+  const total = nodes.reduce((sum, { pid, memoryBytes }) => sum + (pid ? memoryBytes : 0), 0);
+  if (!itemBytes || total === 0) return [];
+  const used = itemBytes / total;
+  const free = Math.max(0, itemsPart * poolPart - used);
+  const percent = (part: number): string => `${Math.round(100 * Math.max(0, part))}%`;
+  const grants = `${percent(itemsPart - used - free)} for writes in flight`;
+  return [
+    ["memory", `${sizeText(total)}: ${percent(used)} items, ${percent(free)} free on some nodes`],
+    ["reserved", `${percent(1 - itemsPart)} for fragmentation, ${grants}`],
+  ];
+}
+
 function statusText(context: Context, status: ClusterStatus): string {
   const { green, red, yellow } = context.colours;
   const { total, serving, underReplicated } = status.shards;
@@ -109,6 +127,7 @@ function statusText(context: Context, status: ClusterStatus): string {
     ["map", status.mapVersion],
     ["shards", `${serving === total ? green(servingText) : red(servingText)}, ${copies}`],
     ...homeText(status),
+    ...memoryText(status),
   ]);
   const next = upgradeText(status);
   const text = [

@@ -112,6 +112,18 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is overloaded (high event loop lag)"
           runbook: Check for hot keys (`cachectl hotkeys`), then add a node or give this one more CPU.
+      - alert: HoldfastSlowNode
+        expr: holdfast_delay_seconds{kind="event_loop"} >= 0.04 and holdfast_delay_seconds{kind="event_loop"} >= on (job) group_left 5 * min by (job) (holdfast_delay_seconds{kind="event_loop"})
+        labels: { severity: warning }
+        annotations:
+          summary: "The event loop of {{ $labels.instance }} lags {{ $value | humanizeDuration }}, far more than its peers'"
+          runbook: Check its machine for CPU throttling, swapping and noisy neighbours. `cachectl node drain` moves its shards away.
+      - alert: HoldfastRequestsQueue
+        expr: holdfast_shedding == 1 or holdfast_delay_seconds{kind!="event_loop"} >= 1
+        labels: { severity: warning }
+        annotations:
+          summary: "Requests arrive faster than {{ $labels.instance }} or its links can serve them"
+          runbook: "`cachectl status` shows where they queue. Check for hot keys, large values and bulk loads, then add nodes or bandwidth."
       - alert: HoldfastRequestsFail
         expr: sum by (namespace) (rate(holdfast_request_failures_total[5m])) / sum by (namespace) (rate(holdfast_request_seconds_count[5m])) > 0.01
         for: 5m

@@ -210,6 +210,7 @@ function applyDrop(state: ShardState, { namespace: id }: DropRecord, sequence: S
   const used = namespaces.get(id);
   tags.forgetNamespace(id);
   state.dirty.forget(id);
+  state.memory.views.forget(id);
   if (used === undefined) namespaces.delete(id);
   else if (used.droppedAt === 0 && used.items === 0) state.forget(used);
   else if (used.droppedAt === 0) {

@@ -3,6 +3,7 @@
 
 import { assert } from "../base/assert.js";
 import type { NamespaceId, Sequence } from "../model/ids.js";
+import { itemsPart } from "../model/memory/room.js";
 import { Heat } from "./budget/heat.js";
 import { CommonBudgets } from "./budget/shared-budget.js";
 import { CurveSamplers } from "./curve/curve-samplers.js";
@@ -43,8 +44,6 @@ export type NewItem = {
 /** Items of a dropped store, which are freed gradually. */
 type Remains = { readonly index: HashIndex; readonly owners: readonly number[]; at: number };
 
-/** The part of memory for items. The rest allows for fragmentation (PROTOCOL §C2: 12 %). */
-export const itemsPart = 1 / 1.12;
 /** If memory runs out nevertheless, items may use this part of what they used then. */
 const partOnceFull = 0.95;
 /** When this part of memory is in use, new items need space that others have freed. */

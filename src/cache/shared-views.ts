@@ -22,6 +22,10 @@ export class SharedViews {
     return view;
   }
 
+  forget(namespace: NamespaceId): void {
+    this.#views.delete(namespace);
+  }
+
   #add(view: ResolvedNamespace): void {
     this.#views.set(view.id, [view]);
     if (this.#views.size <= limits.namespacesMax) return;

@@ -175,7 +175,7 @@ export class LeaseDriver {
     const leader = this.#options.leader();
     if (leader === undefined || !this.#holder.heartbeatDue(after(now, soonMs))) return;
     const state = this.#options.state();
-    const { reports, released } = this.#options.shards().reports();
+    const { reports, released, memory } = this.#options.shards().reports();
     const gaveUpBefore = this.#holder.gaveUpThrough;
     const heartbeat = this.#holder.nextHeartbeat({
       now,
@@ -191,7 +191,7 @@ export class LeaseDriver {
         lagging: false,
         origins: this.#options.origins.report(now),
         raftTerm: this.#options.raftTerm(),
-        memory: this.#options.shards().memory.report,
+        memory,
       },
     });
     if (heartbeat.gaveUpThrough > gaveUpBefore) {

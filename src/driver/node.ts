@@ -350,7 +350,7 @@ export class NodeDriver {
   /** Grows whenever a request here waits before it takes effect. */
   get writesInWait(): number {
     const shards = this.#process?.shards;
-    return shards === undefined ? 0 : shards.room.waits.begun + shards.longSteps.begun;
+    return shards ? shards.room.waits.begun + shards.longSteps.begun + shards.throttles.begun : 0;
   }
 
   holdsLease(): boolean {

@@ -296,6 +296,12 @@ export namespace cache {
             /** The replication factor, as in ClusterSettings. It may exceed the number of nodes. */
             copies?: (number|null)|undefined;
 
+            /** GetStatusResponse delays. */
+            delays: cache.v1.NodeDelays[];
+
+            /** The bytes of all replicas on the nodes that respond. */
+            itemBytes?: (number|null)|undefined;
+
             /** Requests rejected in the last hour that Redis might have accepted. */
             redisRejections: cache.v1.RedisRejections[];
 
@@ -384,6 +390,12 @@ export namespace cache {
 
                 /** The replication factor, as in ClusterSettings. It may exceed the number of nodes. */
                 copies?: (number|null)|undefined;
+
+                /** GetStatusResponse delays */
+                delays?: (cache.v1.NodeDelays.$Properties[]|null)|undefined;
+
+                /** The bytes of all replicas on the nodes that respond. */
+                itemBytes?: (number|null)|undefined;
 
                 /** Requests rejected in the last hour that Redis might have accepted. */
                 redisRejections?: (cache.v1.RedisRejections.$Properties[]|null)|undefined;
@@ -551,6 +563,95 @@ export namespace cache {
 
             /** Shape of a RedisRejections. */
             type $Shape = cache.v1.RedisRejections.$Properties;
+        }
+
+        /**
+         * Properties of a NodeDelays.
+         * @deprecated Use cache.v1.NodeDelays.$Properties instead.
+         */
+        interface INodeDelays extends cache.v1.NodeDelays.$Properties {
+        }
+
+        /** What a node has measured in most of its last seconds. */
+        class NodeDelays {
+
+            /**
+             * Constructs a new NodeDelays.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.NodeDelays.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** NodeDelays node. */
+            node: string;
+
+            /** How late its timers run. */
+            eventLoopMs: number;
+
+            /** How long requests wait for it, in the node or in clients. */
+            queueMs: number;
+
+            /** How long writes wait for its backups. */
+            replicationMs: number;
+
+            /** Whether it or its clients reject requests that have waited too long. */
+            isShedding: boolean;
+
+            /**
+             * Creates a new NodeDelays instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns NodeDelays instance
+             */
+            static create(properties: cache.v1.NodeDelays.$Shape): cache.v1.NodeDelays & cache.v1.NodeDelays.$Shape;
+            static create(properties?: cache.v1.NodeDelays.$Properties): cache.v1.NodeDelays;
+
+            /**
+             * Encodes the specified NodeDelays message. Does not implicitly {@link cache.v1.NodeDelays.verify|verify} messages.
+             * @param message NodeDelays message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.NodeDelays.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a NodeDelays message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.NodeDelays & cache.v1.NodeDelays.$Shape} NodeDelays
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.NodeDelays & cache.v1.NodeDelays.$Shape;
+        }
+
+        namespace NodeDelays {
+
+            /** Properties of a NodeDelays. */
+            interface $Properties {
+
+                /** NodeDelays node */
+                node?: (string|null)|undefined;
+
+                /** How late its timers run. */
+                eventLoopMs?: (number|null)|undefined;
+
+                /** How long requests wait for it, in the node or in clients. */
+                queueMs?: (number|null)|undefined;
+
+                /** How long writes wait for its backups. */
+                replicationMs?: (number|null)|undefined;
+
+                /** Whether it or its clients reject requests that have waited too long. */
+                isShedding?: (boolean|null)|undefined;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a NodeDelays. */
+            type $Shape = cache.v1.NodeDelays.$Properties;
         }
 
         /**
@@ -12174,6 +12275,15 @@ export namespace cache {
             nearReads: cache.v1.NearReads[];
 
             /**
+             * For the node's health report: how long the oldest operation in the client's own queue has
+             * waited for this node, and whether the client has rejected any since its last report.
+             */
+            queuedMs: number;
+
+            /** SessionRequest hasShed. */
+            hasShed: boolean;
+
+            /**
              * Creates a new SessionRequest instance using the specified properties.
              * @param [properties] Properties to set
              * @returns SessionRequest instance
@@ -12214,6 +12324,15 @@ export namespace cache {
                 /** Near cache hits on hot keys since the last report. Send about once per second. */
                 nearReads?: (cache.v1.NearReads.$Properties[]|null)|undefined;
 
+                /**
+                 * For the node's health report: how long the oldest operation in the client's own queue has
+                 * waited for this node, and whether the client has rejected any since its last report.
+                 */
+                queuedMs?: (number|null)|undefined;
+
+                /** SessionRequest hasShed */
+                hasShed?: (boolean|null)|undefined;
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
@@ -12223,6 +12342,8 @@ export namespace cache {
               operations?: cache.v1.SessionOperation.$Shape[]|null|undefined;
               takesHints?: boolean|null|undefined;
               nearReads?: cache.v1.NearReads.$Shape[]|null|undefined;
+              queuedMs?: number|null|undefined;
+              hasShed?: boolean|null|undefined;
               $unknowns?: Uint8Array[];
             };
         }
@@ -14995,6 +15116,9 @@ export namespace cache {
             /** With OVERLOADED from a per-client rate limit: milliseconds to wait before retrying. */
             retryAfterMs: number;
 
+            /** With OVERLOADED: the request waited too long in the node. Retry only few of these. */
+            shed: boolean;
+
             /**
              * Creates a new Error instance using the specified properties.
              * @param [properties] Properties to set
@@ -15053,6 +15177,9 @@ export namespace cache {
 
                 /** With OVERLOADED from a per-client rate limit: milliseconds to wait before retrying. */
                 retryAfterMs?: (number|null)|undefined;
+
+                /** With OVERLOADED: the request waited too long in the node. Retry only few of these. */
+                shed?: (boolean|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

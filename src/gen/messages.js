@@ -319,6 +319,7 @@ export const cache = $root.cache = (() => {
                 this.lostVotes = [];
                 this.voters = [];
                 this.silentVoters = [];
+                this.delays = [];
                 this.redisRejections = [];
                 this.recovering = [];
                 if (properties)
@@ -344,6 +345,8 @@ export const cache = $root.cache = (() => {
             GetStatusResponse.prototype.voters = $util.emptyArray;
             GetStatusResponse.prototype.silentVoters = $util.emptyArray;
             GetStatusResponse.prototype.copies = null;
+            GetStatusResponse.prototype.delays = $util.emptyArray;
+            GetStatusResponse.prototype.itemBytes = null;
             GetStatusResponse.prototype.redisRejections = $util.emptyArray;
             GetStatusResponse.prototype.recovering = $util.emptyArray;
 
@@ -364,6 +367,12 @@ export const cache = $root.cache = (() => {
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(GetStatusResponse.prototype, "_copies", {
                 get: $util.oneOfGetter($oneOfFields = ["copies"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(GetStatusResponse.prototype, "_itemBytes", {
+                get: $util.oneOfGetter($oneOfFields = ["itemBytes"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -423,6 +432,11 @@ export const cache = $root.cache = (() => {
                 if (message.redisRejections != null && message.redisRejections.length)
                     for (let i = 0; i < message.redisRejections.length; ++i)
                         $root.cache.v1.RedisRejections.encode(message.redisRejections[i], writer.uint32(322).fork(), _depth + 1).ldelim();
+                if (message.delays != null && message.delays.length)
+                    for (let i = 0; i < message.delays.length; ++i)
+                        $root.cache.v1.NodeDelays.encode(message.delays[i], writer.uint32(482).fork(), _depth + 1).ldelim();
+                if (message.itemBytes != null && $Object.hasOwnProperty.call(message, "itemBytes"))
+                    writer.uint32(488).uint64(message.itemBytes);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -587,6 +601,21 @@ export const cache = $root.cache = (() => {
                                 break;
                             message.copies = reader.uint32();
                             message._copies = "copies";
+                            continue;
+                        }
+                    case 60: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.delays && message.delays.length))
+                                message.delays = [];
+                            message.delays.push($root.cache.v1.NodeDelays.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    case 61: {
+                            if (wireType !== 0)
+                                break;
+                            message.itemBytes = reader.uint64();
+                            message._itemBytes = "itemBytes";
                             continue;
                         }
                     case 40: {
@@ -850,6 +879,140 @@ export const cache = $root.cache = (() => {
             };
 
             return RedisRejections;
+        })();
+
+        v1.NodeDelays = (function() {
+
+            const NodeDelays = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            NodeDelays.prototype.node = "";
+            NodeDelays.prototype.eventLoopMs = 0;
+            NodeDelays.prototype.queueMs = 0;
+            NodeDelays.prototype.replicationMs = 0;
+            NodeDelays.prototype.isShedding = false;
+
+            NodeDelays.create = function(properties) {
+                return new NodeDelays(properties);
+            };
+
+            NodeDelays.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.node != null && $Object.hasOwnProperty.call(message, "node") && message.node !== "")
+                    writer.uint32(10).string(message.node);
+                if (message.eventLoopMs != null && $Object.hasOwnProperty.call(message, "eventLoopMs") && message.eventLoopMs !== 0)
+                    writer.uint32(16).uint32(message.eventLoopMs);
+                if (message.queueMs != null && $Object.hasOwnProperty.call(message, "queueMs") && message.queueMs !== 0)
+                    writer.uint32(24).uint32(message.queueMs);
+                if (message.replicationMs != null && $Object.hasOwnProperty.call(message, "replicationMs") && message.replicationMs !== 0)
+                    writer.uint32(32).uint32(message.replicationMs);
+                if (message.isShedding != null && $Object.hasOwnProperty.call(message, "isShedding") && message.isShedding !== false)
+                    writer.uint32(40).bool(message.isShedding);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            NodeDelays.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.cache.v1.NodeDelays();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.node = value;
+                            else
+                                delete message.node;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.uint32())
+                                message.eventLoopMs = value;
+                            else
+                                delete message.eventLoopMs;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.uint32())
+                                message.queueMs = value;
+                            else
+                                delete message.queueMs;
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.uint32())
+                                message.replicationMs = value;
+                            else
+                                delete message.replicationMs;
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.isShedding = value;
+                            else
+                                delete message.isShedding;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return NodeDelays;
         })();
 
         v1.ShardCounts = (function() {
@@ -17888,6 +18051,8 @@ export const cache = $root.cache = (() => {
             SessionRequest.prototype.operations = $util.emptyArray;
             SessionRequest.prototype.takesHints = false;
             SessionRequest.prototype.nearReads = $util.emptyArray;
+            SessionRequest.prototype.queuedMs = 0;
+            SessionRequest.prototype.hasShed = false;
 
             SessionRequest.create = function(properties) {
                 return new SessionRequest(properties);
@@ -17908,6 +18073,10 @@ export const cache = $root.cache = (() => {
                 if (message.nearReads != null && message.nearReads.length)
                     for (let i = 0; i < message.nearReads.length; ++i)
                         $root.cache.v1.NearReads.encode(message.nearReads[i], writer.uint32(26).fork(), _depth + 1).ldelim();
+                if (message.queuedMs != null && $Object.hasOwnProperty.call(message, "queuedMs") && message.queuedMs !== 0)
+                    writer.uint32(32).uint32(message.queuedMs);
+                if (message.hasShed != null && $Object.hasOwnProperty.call(message, "hasShed") && message.hasShed !== false)
+                    writer.uint32(40).bool(message.hasShed);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -17964,6 +18133,24 @@ export const cache = $root.cache = (() => {
                             if (!(message.nearReads && message.nearReads.length))
                                 message.nearReads = [];
                             message.nearReads.push($root.cache.v1.NearReads.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.uint32())
+                                message.queuedMs = value;
+                            else
+                                delete message.queuedMs;
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.hasShed = value;
+                            else
+                                delete message.hasShed;
                             continue;
                         }
                     }
@@ -21807,6 +21994,7 @@ export const cache = $root.cache = (() => {
             Error.prototype.unreached = $util.emptyArray;
             Error.prototype.cutOff = false;
             Error.prototype.retryAfterMs = 0;
+            Error.prototype.shed = false;
 
             Error.create = function(properties) {
                 return new Error(properties);
@@ -21836,6 +22024,8 @@ export const cache = $root.cache = (() => {
                     writer.uint32(56).bool(message.cutOff);
                 if (message.retryAfterMs != null && $Object.hasOwnProperty.call(message, "retryAfterMs") && message.retryAfterMs !== 0)
                     writer.uint32(64).uint32(message.retryAfterMs);
+                if (message.shed != null && $Object.hasOwnProperty.call(message, "shed") && message.shed !== false)
+                    writer.uint32(72).bool(message.shed);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -21935,6 +22125,15 @@ export const cache = $root.cache = (() => {
                                 message.retryAfterMs = value;
                             else
                                 delete message.retryAfterMs;
+                            continue;
+                        }
+                    case 9: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.shed = value;
+                            else
+                                delete message.shed;
                             continue;
                         }
                     }

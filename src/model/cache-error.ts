@@ -153,8 +153,8 @@ export const errorTable = {
     grpcStatus: resourceExhausted,
     redisPrefix: "BUSY",
     meaning:
-      "A queue is full, eviction for a large item is in progress, or the client exceeded its " +
-      "rate limit. Back off and retry.",
+      "A queue is full or too slow, eviction for a large item is in progress, or the client " +
+      "exceeded its rate limit. Back off and retry.",
   },
   ORIGIN_BUSY: {
     ...refusedRetry,

@@ -18,7 +18,7 @@ export function certifiedUri(kind: CertifiedName["kind"], name: string): string 
   return `holdfast://${kind}/${name}`;
 }
 
-/** Whether a node's certificate is valid for this ID: its own, or one that `--processes` derives. */
+/** Whether a node's certificate covers this ID: its own, or one that `--processes` derives. */
 export function certifies(name: NodeId, id: string): boolean {
   return id.startsWith(name) && /^(?:-(?:[2-9]|[1-5]\d|6[0-4]))?$/.test(id.slice(name.length));
 }

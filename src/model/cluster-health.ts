@@ -3,6 +3,7 @@
 
 import { decisiveDomain, type Location } from "./failure-domains.js";
 import { rangesText } from "./id-ranges.js";
+import { type NodeDelays, slowNodeProblems } from "./slow-nodes.js";
 
 /** What can be seen of a cluster at one moment. */
 export type HealthFacts = {
@@ -24,6 +25,7 @@ export type HealthFacts = {
   readonly members: readonly string[];
   readonly silent: readonly string[];
   readonly locations?: readonly (Location & { readonly id: string })[];
+  readonly delays?: readonly NodeDelays[];
   readonly hasLeader: boolean;
   /** Who votes in the control plane; empty = not known. */
   readonly voters: readonly string[];
@@ -69,6 +71,7 @@ export function healthOf(facts: HealthFacts): ClusterHealth {
     ...regionProblems(facts),
     ...(facts.hasLeader ? [] : [grave("no Raft leader, so changes and failovers are blocked")]),
     ...silence(facts),
+    ...slowNodeProblems(facts.delays ?? []),
     ...voteProblems(facts),
   ];
   const texts = problems.map(({ text }) => text);

@@ -75,6 +75,8 @@ export const metricHelp: Readonly<Record<string, string>> = {
   holdfast_region_sent_bytes_total: "Bytes sent to other regions, after compression.",
   holdfast_replication_dropped_total: "Replication messages dropped, by reason.",
   holdfast_replication_events_total: "Replication events on this node, by kind.",
+  holdfast_delay_seconds: "Recent median delay of timers, queued requests, or throttled writes.",
+  holdfast_shedding: "1 while the node or its clients reject requests that queued too long.",
   holdfast_replication_lag_records: "Maximum replication lag of a peer's replicas, in records.",
   holdfast_replication_log_bytes: "Memory used by replication logs, in addition to --memory.",
   holdfast_request_failures_total: "Failed requests, by listener (door), operation and namespace.",

@@ -5,6 +5,7 @@ import { constants } from "node:crypto";
 import type { Socket } from "node:net";
 import { createServer, type Server } from "node:tls";
 import type { Logger } from "../ports/logger.js";
+import { HandshakeQueue } from "./handshake-queue.js";
 import type { TlsMaterial } from "./tls-material.js";
 
 export type OnSocket = (socket: Socket) => void;
@@ -24,6 +25,7 @@ const handshakeByte = 0x16;
 /** Makes the connections of servers secure. */
 export class TlsListener {
   readonly #options: TlsListenerOptions;
+  readonly #handshakes = new HandshakeQueue();
 
   constructor(options: TlsListenerOptions) {
     this.#options = options;
@@ -36,20 +38,22 @@ export class TlsListener {
    */
   secured(onSocket: OnSocket, protocols: readonly string[] = []): OnSocket {
     const server = this.#server(onSocket, protocols);
-    const encrypt: OnSocket = (socket) => void server.emit("connection", socket);
-    if (!this.#options.plainToo) return encrypt;
     return (socket) => {
       socket.on("error", ignored);
+      // A plain client may stay silent, as in a connection pool.
+      const late = this.#options.plainToo
+        ? undefined
+        : setTimeout(() => socket.destroy(), handshakeMsMax).unref();
       socket.once("readable", () => {
-        socket.off("error", ignored);
-        const first = socket.read(1) as Buffer | null;
+        clearTimeout(late);
+        const first = socket.read() as Buffer | null;
         if (first === null) {
           socket.destroy();
           return;
         }
         socket.unshift(first);
-        if (first[0] === handshakeByte) encrypt(socket);
-        else onSocket(socket);
+        if (first[0] !== handshakeByte && this.#options.plainToo) onSocket(socket);
+        else this.#handshakes.add(socket, () => server.emit("connection", socket));
       });
     };
   }

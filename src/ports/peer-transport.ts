@@ -44,7 +44,7 @@ export type Reception = "welcome" | "beside" | "later" | { readonly refusal: str
 
 /**
  * Sends and receives messages. Those on one lane to one peer arrive in order, except that calls and
- * answers to another region keep their order only among themselves.
+ * answers keep their order only among themselves.
  */
 export type PeerTransport = {
   /**

@@ -22,6 +22,7 @@ import { EarlyResumes } from "./early-resumes.js";
 import { Feeder, type FeederOptions } from "./feeder.js";
 import { InSyncSet } from "./in-sync.js";
 import { assertNotReleased, assertSameProcess } from "./invariants.js";
+import { LagWatch } from "./lag-watch.js";
 import { lastCommon } from "./lineage.js";
 import { isStillMissing } from "./lost-changes.js";
 import type { Ack, Kept, Lost, PartAck, Resume, RewindFetch } from "./message.js";
@@ -57,6 +58,7 @@ export type PrimaryOptions = {
 
 /** The primary of one epoch. */
 export class Primary {
+  readonly lag = new LagWatch();
   readonly #copy: ShardCopy;
   readonly #outbox: Outbox;
   readonly #settings: () => ResolvedSettings;
@@ -108,6 +110,11 @@ export class Primary {
   /** Every needed member has everything up to here; inherited records count once EPOCH does. */
   get acked(): Sequence {
     return this.#acked;
+  }
+
+  /** Like {@link acked}, but without waiting for this replica's journal. */
+  get replicated(): Sequence {
+    return this.#inSync.ackedByAll(this.#copy.last, this.#ackedBy);
   }
 
   /** No replica will ask again for a record up to here. */
@@ -185,6 +192,7 @@ export class Primary {
     this.#excuseOwnPause(now);
     if (this.#releasing === undefined) this.#logTime(now);
     this.#feeder.beat(now);
+    this.lag.tick(this.#copy.last, this.replicated, now);
     if (now - this.#tendedAt >= tendMs) this.#tendInSync(now);
   }
 

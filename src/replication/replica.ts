@@ -301,6 +301,11 @@ export class Replica {
     this.#primary?.askForAcks();
   }
 
+  /** How far the in-sync backups are; undefined unless this is the primary. */
+  get backups(): Pick<Primary, "lag" | "replicated"> | undefined {
+    return this.#primary;
+  }
+
   /** Replicas that have this sequence, this one included; call it on the primary. */
   achieved(sequence: Sequence): number {
     return this.#primary?.achieved(sequence) ?? (this.#copy.last >= sequence ? 1 : 0);

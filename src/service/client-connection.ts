@@ -3,6 +3,7 @@
 
 import { after, type Duration, type Instant } from "../base/time.js";
 import type { NearTerms } from "../model/data-request.js";
+import type { DelayMeter } from "./admin/delay-meter.js";
 import type { CacheService } from "./cache-service.js";
 import type { HeldLease } from "./give-back.js";
 import type { OneSlots } from "./one-slots.js";
@@ -13,11 +14,14 @@ const ratedNamespacesMax = 1024;
 
 /** One client's connection. Keys are those that the client uses. */
 export class ClientConnection {
+  /** Takes the time that its requests queue, for the health report. */
+  readonly delays: Pick<DelayMeter, "queued" | "shed">;
   readonly #cache: CacheService;
   readonly #slots: OneSlots;
   readonly #rateDueAt = new Map<string, Instant>();
 
-  constructor(cache: CacheService, slots: OneSlots) {
+  constructor(cache: CacheService, slots: OneSlots, delays: DelayMeter) {
+    this.delays = delays;
     this.#cache = cache;
     this.#slots = slots;
   }

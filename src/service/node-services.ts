@@ -100,7 +100,7 @@ export function createNodeServices<Worker extends WorkerView>(
     backend: { ...backend, policies },
     meter,
     data: { cache, imports: gate, invalidations, keys: importedKeys(keys, imported) },
-    connect: (): ClientConnection => new ClientConnection(shards, slots),
+    connect: (): ClientConnection => new ClientConnection(shards, slots, admin.delays),
     /** `data.cache` and its fast path, with requests counted under the name of a listener. */
     cacheFor: (listener: string): ClientCache =>
       new MeteredCache(cache, meter.door(listener), clock),

@@ -143,3 +143,16 @@ describe("the names of namespaces", () => {
     expect(lone.store.resolve("again")?.id).toBe(20);
   });
 });
+
+it("keeps nothing of a deleted namespace on a replica that never evicts", async () => {
+  const parts = { limits: defaultCacheLimits, memory: new NodeMemory({}), holders: [] };
+  const state = new ShardState({ shard: shardId(0), rules: { clusterVersion: 2 }, ...parts });
+  const at = { sequence: sequence(firstEpoch), now: shardTime(1) };
+  applyRecord(state, named(0), at);
+  const namespace = new WeakRef(state.named("n0") ?? state);
+  state.suspects.addAll();
+  applyRecord(state, { kind: "drop", namespace: namespaceId(100), version: 1000 }, at);
+  await new Promise((resolve) => setImmediate(resolve));
+  collect();
+  expect([namespace.deref(), state.named("n0")]).toEqual([undefined, undefined]);
+});

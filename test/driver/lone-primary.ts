@@ -13,6 +13,7 @@ import { RoomWaits } from "../../src/driver/shard/room-waits.js";
 import type { Executed } from "../../src/driver/shard/shard-call.js";
 import { ShardDriver, type ShardDriverOptions } from "../../src/driver/shard/shard-driver.js";
 import { LoadWaiters } from "../../src/driver/shard/shard-loads.js";
+import { WriteThrottles } from "../../src/driver/shard/write-throttles.js";
 import type { DataRequest } from "../../src/model/data-request.js";
 import {
   configVersion,
@@ -99,6 +100,7 @@ export function loneDriver(parts: Partial<ShardDriverOptions>): ShardDriver {
     settings: defaultSettings,
     metrics: { count: () => undefined, gauge: () => undefined },
     trims: { left: 2000 },
+    throttles: new WriteThrottles(),
     roomWaits: new RoomWaits(),
     longSteps: new LongSteps({
       logMemory: new LogMemory(),

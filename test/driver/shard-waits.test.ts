@@ -13,7 +13,7 @@ const wait = { keys: [key], line: "list" };
 const written = { kind: "set", namespace: namespaceId(1), key } as unknown as DataRecord;
 
 /** A shard with a list of so many elements, and callers who take one each. */
-function shard() {
+function shard(stepMs = 0) {
   const list = { length: 0 };
   const answers: string[] = [];
   const gone = new Set<string>();
@@ -29,7 +29,14 @@ function shard() {
     return true;
   };
   const store = { hashOf: () => 7, resolve: () => ({ id: namespaceId(1) }) as never };
-  const waits = new ShardWaits({ store, waiters: new LoadWaiters(), mayServe: () => true, run });
+  const clock = { now: () => instant(tries.count * stepMs) };
+  const waits = new ShardWaits({
+    store,
+    waiters: new LoadWaiters(),
+    mayServe: () => true,
+    run,
+    clock,
+  });
   const ask = (name: string, waitedMs = 0): void => {
     const identity = { clientId: clientId(name), requestSeq: 1, ackedUpTo: 0 };
     const rest = { isRead: false, writeConcern: undefined, call: key, waitMs: 100, waitedMs };
@@ -81,4 +88,18 @@ it("answers when the time is over, and at once when the shard moves", () => {
   waits.demote();
   expect(answers.at(-1)).toBe("b STALE_EPOCH");
   expect(waits.isAwaited).toBe(false);
+});
+
+it("wakes many callers in slices, in their order", () => {
+  const { waits, ask, push, answers } = shard(1);
+  const names = Array.from({ length: 500 }, (_, at) => `c${at}`);
+  for (const name of names) ask(name);
+  push(250);
+  push(250);
+  expect(answers).toHaveLength(25);
+  // Their own timeouts have passed by then.
+  waits.tick(instant(200));
+  expect(answers).toHaveLength(50);
+  for (let tick = 0; tick < 18; tick++) waits.tick(instant(200));
+  expect(answers).toEqual(names.map((name) => `${name} takes`));
 });

@@ -11,7 +11,7 @@ import { NodeHealth } from "../../src/sdk/call/node-health.js";
 import { ClusterReachability } from "../../src/sdk/call/reachability.js";
 import { dataBackoff, RetryBudget, slowBackoff } from "../../src/sdk/call/retry-policy.js";
 import { Events } from "../../src/sdk/events.js";
-import { type CacheError, text } from "../../src/sdk/index.js";
+import { CacheError, text } from "../../src/sdk/index.js";
 import { Invalidator } from "../../src/sdk/invalidator.js";
 import { Fallback } from "../../src/sdk/load/fallback.js";
 import { Router } from "../../src/sdk/map/router.js";
@@ -27,6 +27,8 @@ const unavailable = { code: 14, details: "No connection established" } as Servic
 /** The nodes of a cluster as one client meets them. */
 class World {
   isUp = false;
+  isOverloaded = false;
+  readonly fallback = new Fallback();
   /** Questions for the topology that failed. */
   asked = 0;
   readonly health = new NodeHealth();
@@ -72,7 +74,7 @@ class World {
       budget: new RetryBudget(),
       events: new Events(),
       backoff: { ...dataBackoff, random },
-      fallback: new Fallback(),
+      fallback: this.fallback,
       invalidator: new Invalidator({ ...shared, sleep, backoff: { ...slowBackoff, random } }),
       keys: { page: () => Promise.resolve({ keys: [], cursor: 0 }) },
     });
@@ -81,7 +83,9 @@ class World {
   #answer(attempt: Attempt): void {
     queueMicrotask(() => {
       if (attempt.owner.over) return;
-      if (!this.isUp) attempt.owner.failed(attempt, unsentError(attempt.address, "nobody there"));
+      if (this.isOverloaded) attempt.owner.failed(attempt, new CacheError("OVERLOADED", "shed"));
+      else if (!this.isUp)
+        attempt.owner.failed(attempt, unsentError(attempt.address, "nobody there"));
       else {
         this.health.answered(attempt.address, now());
         attempt.owner.answered(attempt, "answer");
@@ -188,4 +192,13 @@ it("gives up when its time is over, and says that nobody can be reached", async 
   expect(code).toBe("NO_PRIMARY");
   expect(ms).toBeGreaterThan(4000);
   expect(ms).toBeLessThanOrEqual(5010);
+});
+
+it("loads after a shed read only if the origin has no limit", async () => {
+  world.isOverloaded = true;
+  const load = vi.fn(() => "v");
+  expect((await timed(() => world.items.getOrLoad("a", load))).code).toBe("ok");
+  world.fallback.paceOf("default").learn("a", 1000, now());
+  expect((await timed(() => world.items.getOrLoad("b", load))).code).toBe("ORIGIN_BUSY");
+  expect(load).toHaveBeenCalledTimes(1);
 });

@@ -71,6 +71,18 @@ async function epochOf(text: string): Promise<number> {
 }
 
 describe("a session", () => {
+  it("sheds reads that have queued past their deadline, but no delete", async () => {
+    await node.call("CacheService.Set", { ...item("bulky"), value: Buffer.alloc(600_000) });
+    const stream = new Stream();
+    const reads = Array.from({ length: 20 }, (_, at) => ({ tag: at + 3, get: item("bulky") }));
+    const late = { tag: 1, deadline_ms: 1, get: item("bulky") };
+    stream.send(...reads, late, { tag: 2, deadline_ms: 1, delete: item("bulky") });
+    const [read, deleted] = await stream.of(1, 2);
+    expect(part(read, "error")).toMatchObject({ code: "OVERLOADED", retryable: true, shed: true });
+    expect(part(deleted, "error")).not.toMatchObject({ shed: true });
+    await stream.end();
+  });
+
   it("answers much work bit by bit, so that heartbeats and others have their turn", async () => {
     const stream = new Stream();
     const tags = Array.from({ length: 3000 }, (_, at) => at + 1);

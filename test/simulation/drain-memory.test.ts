@@ -16,6 +16,10 @@ function drain(pinnedMib: number, evictableMib: number): Changed | undefined {
     knobs: { ...knobs, settings: { ...knobs.settings, copies: 2 } },
   });
   stage.boot();
+  stage.admin(stage.leader(), "a namespace", (admin, options, done) => {
+    const config = { eviction: "none", max_bytes: "32kb" };
+    admin.createNamespace({ name: "sessions", config }, options, done);
+  });
   const [poolPinned, bytes] = [pinnedMib * mib, evictableMib * mib];
   const usage = { bytes: poolPinned + bytes, pool: { bytes, hot: 0 }, fixed: nothing, poolPinned };
   for (const node of stage.cluster.nodes.values()) {

@@ -24,6 +24,7 @@ import type { LockGuard } from "./lock-guard.js";
 import type { LongSteps } from "./long-steps.js";
 import type { RoomWaits } from "./room-waits.js";
 import type { LoadWaiters } from "./shard-loads.js";
+import type { WriteThrottles } from "./write-throttles.js";
 
 export type ShardOptions<Driver> = {
   readonly shard: ShardId;
@@ -54,6 +55,7 @@ export type ShardOptions<Driver> = {
   readonly trims: { left: number };
   /** Writes of this process that wait until other items have left for them. */
   readonly roomWaits: RoomWaits;
+  readonly throttles: WriteThrottles;
   readonly longSteps: LongSteps;
   /** Callers in this process that wait for loads. */
   readonly loadWaiters: LoadWaiters;

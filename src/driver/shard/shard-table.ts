@@ -5,7 +5,12 @@ import { assert } from "../../base/assert.js";
 import { after, type Duration, type Instant, isSameBeat, longAgo } from "../../base/time.js";
 import { WorkList } from "../../base/work-list.js";
 import type { SealedCopies } from "../../control/commands/command.js";
-import type { PositionReport, PrimaryReport, ReleasedShard } from "../../control/lease/message.js";
+import type {
+  HeartbeatContent,
+  PositionReport,
+  PrimaryReport,
+  ReleasedShard,
+} from "../../control/lease/message.js";
 import { hashOfAddress, shardOfAddress } from "../../control/origin/key-address.js";
 import type { Origins } from "../../control/origin/origins.js";
 import {
@@ -49,6 +54,7 @@ import { Reclaimer } from "./reclaimer.js";
 import { ReplicaReports, type ReplicaReportsOptions } from "./replica-reports.js";
 import { ShardDriver, type ShardDriverOptions } from "./shard-driver.js";
 import { LoadWaiters } from "./shard-loads.js";
+import { WriteThrottles } from "./write-throttles.js";
 
 export type ShardTableOptions = ReplicaReportsOptions & {
   readonly engine: CacheEngine;
@@ -99,6 +105,7 @@ export class ShardTable {
   readonly room: Evictor;
   readonly journals: Journals;
   readonly memory: MemoryDriver;
+  readonly throttles = new WriteThrottles();
   readonly longSteps: LongSteps;
   /** When to drop copies that the map no longer assigns to this process. */
   readonly #dropAt = new Map<ShardId, Instant>();
@@ -324,6 +331,7 @@ export class ShardTable {
       const { record, shard } = driver;
       const alone = record !== undefined && this.#options.isAlone(shard, record.epoch);
       const parts = driver.seal(now);
+      this.throttles.end(driver);
       if (record === undefined || parts === undefined) continue;
       const { lo, hi } = record.slots;
       sealed.push({ copy: { shard, lo, hi, last: driver.replica.last(), alone }, parts });
@@ -373,13 +381,15 @@ export class ShardTable {
   #tickCopies(now: Instant, lateMs: Duration, areAllDue: boolean): void {
     this.#pacer.refill(this.#isStrained(lateMs));
     this.room.tick(now);
+    this.throttles.tick(now);
     if (areAllDue) this.#allTickedAt = now;
-    let isAtRest = this.#awaited.size === 0;
+    let isAtRest = this.#awaited.size === 0 && !this.throttles.isBusy;
     for (const driver of this.#drivers.values()) {
       if (driver.isResting && !areAllDue) continue;
       // Otherwise a primary would take the ticks that left it alone for a pause of this process.
       driver.replica.rest(this.#tickedAt);
       driver.tick(now);
+      this.throttles.watch(driver, now);
       driver.isResting = driver.isAtRest;
       isAtRest &&= driver.isResting;
     }
@@ -399,6 +409,7 @@ export class ShardTable {
     for (const address of this.#options.origins.admit(now)) {
       this.#drivers.get(shardOfAddress(address))?.admitLoad(hashOfAddress(address));
     }
+    this.throttles.settle(now);
     this.room.settle(now);
     // A copy that is marked again in the meantime gets another turn after the others.
     this.#dirty.run(this.#drain);
@@ -422,7 +433,7 @@ export class ShardTable {
   }
 
   /** The part of a heartbeat about the shards that this process leads. */
-  reports(): { reports: PrimaryReport[]; released: ReleasedShard[] } {
+  reports(): Pick<HeartbeatContent, "reports" | "released" | "memory"> {
     const reports: PrimaryReport[] = [];
     const released: ReleasedShard[] = [];
     const now = this.#options.clock.now();
@@ -433,7 +444,7 @@ export class ShardTable {
       const release = driver.replica.released();
       if (release !== undefined) released.push({ ...release, time: driver.replica.shardTime(now) });
     }
-    return { reports, released };
+    return { reports, released, memory: this.memory.report };
   }
 
   /** The positions of these shards' copies, for a position query. */
@@ -457,6 +468,7 @@ export class ShardTable {
     this.#reports.events.finish();
     this.#options.locks.stop();
     for (const driver of this.#drivers.values()) {
+      this.throttles.end(driver);
       driver.stop();
       driver.journal.close();
       this.#options.engine.drop(driver.shard);
@@ -599,6 +611,7 @@ export class ShardTable {
       logMemory: this.#logMemory,
       trims: this.room.trims,
       longSteps: this.longSteps,
+      throttles: this.throttles,
       roomWaits: this.room.waits,
       loadWaiters: this.#loadWaiters,
       hotKeys: this.#options.hotKeys,
@@ -631,6 +644,7 @@ export class ShardTable {
 
   /** Ends a copy, except for its store. */
   #close(driver: ShardDriver): void {
+    this.throttles.end(driver);
     this.#dropAt.delete(driver.shard);
     driver.stop();
     driver.journal.close();

@@ -11,10 +11,18 @@ import { changedHands, overloaded } from "./refusals.js";
 import type { ShardCall } from "./shard-call.js";
 import type { LoadWaiters } from "./shard-loads.js";
 
+/**
+ * Woken steps run before any other request, as in Redis, until they have taken so much time and are
+ * so many. The rest continue at the next tick, so that the node renews its lease in between.
+ */
+const slice = { ms: 25, steps: 16 };
+
 export type ShardWaitsOptions = {
   readonly store: Pick<ShardStore, "hashOf" | "resolve">;
   /** Shared by all shards of the process. */
   readonly waiters: LoadWaiters;
+  /** Default: steps take no time. */
+  readonly clock?: { now(): Instant };
   readonly mayServe: () => boolean;
   /** Runs a step. Returns false, without an answer, when this copy may not serve now. */
   readonly run: (request: StepRequest, call: ShardCall) => boolean;
@@ -42,6 +50,10 @@ export class ShardWaits {
   readonly #all = new Set<Waiting>();
   /** Hashes of keys that have changed. */
   readonly #woken = new Set<number>();
+  /** By hash: the steps of a changed key that its slice did not reach. */
+  readonly #unserved = new Map<number, readonly Waiting[]>();
+  #sliceEnd: Instant = longAgo;
+  #sliceSteps = 0;
   #isServing = false;
   /** Who runs again now. It keeps its place if it has to wait on. */
   #returning: Waiting | undefined;
@@ -109,12 +121,23 @@ export class ShardWaits {
 
   /** Lets those who wait for changed keys try again. Call it before anybody else gets a turn. */
   serve(): void {
-    if (this.#isServing || this.#woken.size === 0 || !this.#options.mayServe()) return;
+    if (this.#woken.size > 0) this.#serveSlice(false);
+  }
+
+  #serveSlice(resumes: boolean): void {
+    if (this.#isServing || !this.#options.mayServe()) return;
     this.#isServing = true;
+    this.#sliceEnd = after(this.#options.clock?.now() ?? this.#now, slice.ms);
+    this.#sliceSteps = 0;
     try {
+      for (const [hash, rest] of resumes ? [...this.#unserved] : []) {
+        this.#unserved.delete(hash);
+        this.#serveKey(hash, rest);
+      }
       for (const hash of this.#woken) {
+        if (this.#unserved.has(hash)) continue;
         this.#woken.delete(hash);
-        this.#serveKey(hash);
+        this.#serveKey(hash, [...(this.#queues.get(hash) ?? [])]);
       }
     } finally {
       this.#isServing = false;
@@ -133,9 +156,13 @@ export class ShardWaits {
   /** Answers those whose time is over. */
   tick(now: Instant): void {
     this.#now = now;
+    if (this.#unserved.size > 0) this.#serveSlice(true);
     for (const one of this.#all) {
       const isGone = hasLeft(one);
       if (one.until > now && !isGone) continue;
+      // It was woken in time, and runs in its slice.
+      if (!isGone && now < one.call.deadline && one.hashes.some((hash) => this.#unserved.has(hash)))
+        continue;
       this.#remove(one);
       if (isGone) one.call.respond({ ok: false, error: changedHands() });
       else this.#again(one, 0);
@@ -147,16 +174,26 @@ export class ShardWaits {
     const all = [...this.#all];
     for (const one of all) this.#remove(one);
     this.#woken.clear();
+    this.#unserved.clear();
     for (const { call } of all) call.respond({ ok: false, error: changedHands() });
   }
 
-  #serveKey(hash: number): void {
+  #isSliceOver(): boolean {
+    if (this.#sliceSteps++ < slice.steps) return false;
+    return (this.#options.clock?.now() ?? longAgo) >= this.#sliceEnd;
+  }
+
+  #serveKey(hash: number, queue: readonly Waiting[]): void {
     /** Lines whose first one has found nothing. */
     const empty = new Set<string>();
     let nextLine: string | undefined;
-    for (const one of [...(this.#queues.get(hash) ?? [])]) {
+    for (const [at, one] of queue.entries()) {
       if (nextLine !== undefined && one.line !== nextLine) continue;
       if (!this.#all.has(one) || empty.has(one.line)) continue;
+      if (this.#isSliceOver()) {
+        this.#unserved.set(hash, queue.slice(at));
+        return;
+      }
       this.#remove(one);
       // ⚑ who-left-takes-nothing
       if (hasLeft(one)) {

@@ -81,13 +81,19 @@ export class LaneQueue {
     return dropped;
   }
 
-  /** Takes the other lane's few messages along, if the next `flush` surely sends them. */
-  join(other: LaneQueue): void {
+  /**
+   * Takes another queue's few messages along, if the next write surely sends them.
+   * @param window limits this queue's frames; the control lane has none
+   */
+  join(other: LaneQueue, window?: Pick<PeerConnection, "roomFor">): void {
     if (this.#frames.length !== 1 || other.#frames.length !== 1) return;
     const [own, theirs] = [this.#frames.at(0), other.#frames.at(0)];
     if (own === undefined || theirs === undefined || own.sealed || theirs.sealed) return;
-    if (this.#framesInFlight > 0 || own.bytes + theirs.bytes >= joinedBytesMax) return;
+    const bytes = own.bytes + theirs.bytes;
+    if (this.#framesInFlight > 0 || bytes > (window?.roomFor(bytes) ?? joinedBytesMax - 1)) return;
     own.writer.raw(theirs.writer.written);
+    own.bytes = bytes;
+    this.#queuedBytes += theirs.bytes;
     other.#shift(theirs);
     other.#spare(theirs.writer);
   }
@@ -178,7 +184,9 @@ export class LaneQueue {
   /** The last frame in the queue, or a new one if so many more bytes do not fit into that. */
   #frameFor(bytes: number): Frame {
     const last = this.#frames.at(this.#frames.length - 1);
-    if (last !== undefined && !last.sealed && last.bytes + bytes <= frameBytesMax) return last;
+    // No message is delivered before its whole frame, and a backup that waits long seems stalled.
+    const bytesMax = Math.min(frameBytesMax, this.#connection?.frameBytesMax ?? frameBytesMax);
+    if (last !== undefined && !last.sealed && last.bytes + bytes <= bytesMax) return last;
     const writer = this.#writers.pop() ?? new FrameWriter();
     const frame: Frame = { writer, messages: 0, bytes: 0, sealed: undefined };
     this.#frames.push(frame);

@@ -112,6 +112,11 @@ export class PeerConnection implements FrameListener {
     return this.#window.admits(bytes) ? Math.min(bytes, this.#window.stepBytes) : 0;
   }
 
+  /** About what the link carries in a tenth of a second, if it is narrow. */
+  get frameBytesMax(): number {
+    return this.takesParts ? 4 * this.#window.stepBytes : Number.POSITIVE_INFINITY;
+  }
+
   write(frame: Buffer, taken: () => void = ignore): void {
     if (this.takesParts) this.#window.sent(frame.length, now);
     this.#stream.write(frame, taken);

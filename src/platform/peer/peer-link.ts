@@ -46,8 +46,8 @@ export class PeerLink {
   readonly #dialer: PeerDialer;
   readonly #control: LaneQueue;
   readonly #bulk: LaneQueue;
-  /** Calls and answers to another region. They take turns with the replication of the bulk lane. */
-  readonly #farCalls: LaneQueue;
+  /** Calls and answers. They take turns with the replication of the bulk lane. */
+  readonly #calls: LaneQueue;
   #isCallsTurn = false;
   /** The connection that messages leave on. To keep their order, it stays while it lasts. */
   #carrier: PeerConnection | undefined;
@@ -69,7 +69,7 @@ export class PeerLink {
     const controlBytes = Math.floor(options.queueBytesMax * controlShare);
     this.#control = new LaneQueue("control", controlBytes, this.#flush);
     this.#bulk = new LaneQueue("bulk", options.queueBytesMax - controlBytes, this.#flush);
-    this.#farCalls = new LaneQueue("bulk", options.queueBytesMax - controlBytes, this.#flush);
+    this.#calls = new LaneQueue("bulk", options.queueBytesMax - controlBytes, this.#flush);
     this.#dialer = new PeerDialer(options, () => this.arrange());
     this.arrange();
   }
@@ -83,7 +83,7 @@ export class PeerLink {
 
   /** Bytes sent to the peer so far, compressed as they were. */
   get sentBytes(): number {
-    return this.#control.sentBytes + this.#bulk.sentBytes + this.#farCalls.sentBytes;
+    return this.#control.sentBytes + this.#bulk.sentBytes + this.#calls.sentBytes;
   }
 
   /** Sets the peer's possible addresses, the likeliest first. */
@@ -156,7 +156,7 @@ export class PeerLink {
   /** Adds what was sent since the last call to the metrics. */
   measure(): void {
     const { metrics, peer } = this.#options;
-    for (const queue of [this.#control, this.#bulk, this.#farCalls]) {
+    for (const queue of [this.#control, this.#bulk, this.#calls]) {
       const { lane, sentBytes, sentFrames } = queue;
       const { bytes, frames } = this.#counted.get(queue) ?? { bytes: 0, frames: 0 };
       if (sentFrames === frames) continue;
@@ -190,10 +190,9 @@ export class PeerLink {
     // While reconnecting, treat the peer as gone, so that callers do not wait for it.
     if (this.#carrier === undefined && !this.#dialer.isHopeful) return "disconnected";
     if (lane === "control") return this.#control.add(message) ? undefined : "full";
-    const isAdded =
-      isCall && this.isFar
-        ? this.#farCalls.add(message, this.#bulk)
-        : this.#bulk.add(message, this.#farCalls);
+    const isAdded = isCall
+      ? this.#calls.add(message, this.#bulk)
+      : this.#bulk.add(message, this.#calls);
     return isAdded ? undefined : "full";
   }
 
@@ -201,7 +200,7 @@ export class PeerLink {
     clearTimeout(this.#again);
     this.#again = undefined;
     if (!this.#isEmpty()) this.#options.onLoss();
-    for (const queue of [this.#control, this.#bulk, this.#farCalls]) {
+    for (const queue of [this.#control, this.#bulk, this.#calls]) {
       if (!queue.isEmpty) this.#drop(queue.lane, "disconnected", queue.clear());
     }
   }
@@ -237,7 +236,9 @@ export class PeerLink {
       return;
     }
     this.#control.join(this.#bulk);
+    if (this.#bulk.isEmpty) this.#control.join(this.#calls);
     this.#control.flush(carrier, this.isFar);
+    if (!this.isFar) this.#bulk.join(this.#calls, carrier);
     this.#flushBulk(carrier);
     if (this.#isEmpty()) return;
     // Looks again, in case that nothing else is to be sent and the peer takes nothing any more.
@@ -248,13 +249,13 @@ export class PeerLink {
   };
 
   #isEmpty(): boolean {
-    return this.#control.isEmpty && this.#bulk.isEmpty && this.#farCalls.isEmpty;
+    return this.#control.isEmpty && this.#bulk.isEmpty && this.#calls.isEmpty;
   }
 
   /** On a narrow link, neither queue waits for more than one frame of the other. */
   #flushBulk(carrier: PeerConnection): void {
     const bulk = this.#bulk;
-    const calls = this.#farCalls;
+    const calls = this.#calls;
     for (;;) {
       const first = this.#isCallsTurn ? calls : bulk;
       const second = this.#isCallsTurn ? bulk : calls;

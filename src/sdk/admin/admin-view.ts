@@ -6,6 +6,7 @@ import { CacheError } from "../../model/cache-error.js";
 import type { NamespaceConfig } from "../../model/namespace-config.js";
 import { configFromMessage } from "../../model/namespace-schema.js";
 import type { NodeState } from "../../model/shard-map.js";
+import type { NodeDelays } from "../../model/slow-nodes.js";
 import {
   type RegionSettingsView,
   regionSettingsOf,
@@ -95,6 +96,10 @@ export type ClusterStatus = VersionView & {
   readonly redisRejections?: Readonly<Record<string, number>>;
   /** The ids of the Raft voters. Older nodes report none. */
   readonly voters: readonly string[];
+  /** Each node's recent delays. Older nodes report none. */
+  readonly delays?: readonly NodeDelays[];
+  /** The bytes of all replicas on the nodes that respond; null from an older node. */
+  readonly itemBytes?: number | null;
   /** The ids of the voters that do not respond. */
   readonly silentVoters: readonly string[];
   /**
@@ -274,6 +279,14 @@ export function clusterStatusOf(reply: cache.v1.GetStatusResponse): ClusterStatu
       shards: shards ?? [],
       awaited: awaited ?? [],
       locksOnly: locksOnly ?? false,
+    })),
+    itemBytes: reply.itemBytes ?? null,
+    delays: reply.delays.map((one) => ({
+      node: one.node ?? "",
+      eventLoopMs: one.eventLoopMs ?? 0,
+      queueMs: one.queueMs ?? 0,
+      replicationMs: one.replicationMs ?? 0,
+      isShedding: one.isShedding ?? false,
     })),
     redisRejections: Object.fromEntries(
       reply.redisRejections.map(({ reason, count }) => [reason, count]),

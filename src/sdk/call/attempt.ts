@@ -50,6 +50,10 @@ export class Attempt {
   declare isParked: boolean;
   /** Its position among all attempts written to the stream. */
   declare ticket: number;
+  /** How many attempts before it the node had not reached when it was written. */
+  declare ahead: number;
+  /** The time that its caller had left when it was made. */
+  declare readonly timeoutMs: number;
   /** Its size on the stream in bytes. */
   declare bytes: number;
 
@@ -69,6 +73,8 @@ export class Attempt {
     this.isRepetition = false;
     this.isParked = false;
     this.ticket = 0;
+    this.ahead = 0;
+    this.timeoutMs = owner.deadline - startedAt;
     this.bytes = 0;
   }
 

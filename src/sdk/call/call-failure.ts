@@ -37,6 +37,8 @@ export type FailureDetails = {
   readonly isCutOff?: boolean;
   /** The node's suggested retry delay in milliseconds; 0 = none. */
   readonly retryAfterMs?: number;
+  /** Whether the node rejected the request because it had queued for too long. */
+  readonly isShed?: boolean;
 };
 
 /** The details of an error, or undefined when it does not come from a call. */
@@ -56,6 +58,7 @@ export function errorOfMessage(message: cache.v1.Error.$Properties): CacheError 
     unreached: (message.unreached ?? []).map(invalidatedShardOf),
     isCutOff: message.cutOff ?? false,
     retryAfterMs: message.retryAfterMs ?? 0,
+    isShed: message.shed ?? false,
   };
   const outcome: Outcome =
     message.outcome === cache.v1.Error.Outcome.INDETERMINATE ? "indeterminate" : "refused";

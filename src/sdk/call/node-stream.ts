@@ -2,6 +2,8 @@
 // event loop turn share a frame, and responses are matched to attempts by tag. A broken stream
 // fails its attempts, and the next attempt reopens it. Hot path: bench:sdk.
 
+import { DelayWindow } from "../../base/delay-window.js";
+import { LoadShedder } from "../../base/load-shedder.js";
 import { RingBuffer } from "../../base/ring-buffer.js";
 import { cache } from "../../gen/messages.js";
 import { CacheError } from "../../model/cache-error.js";
@@ -49,6 +51,10 @@ const firstPace = 512;
 const leastPace = 64;
 const quickMs = 100;
 const slowMs = 250;
+/** However slow a node or its link is, so many operations may be on their way to it. */
+const lineMin = 4;
+/** Operations that wait here for so many milliseconds are reported to the node as often. */
+const reportMs = 250;
 /** Operations that may queue in this process for one node. */
 const backlogMax = 65_536;
 /**
@@ -122,6 +128,12 @@ export class NodeStream {
   readonly #backlog = new RingBuffer<Attempt>();
   #window = firstWindow;
   #pace = firstPace;
+  /** Limits the attempts that the node has not reached. Those that it holds do not count. */
+  #line = new DelayWindow(lineMin);
+  readonly #shedder = new LoadShedder();
+  #sweptAt = Number.NEGATIVE_INFINITY;
+  #reportedAt = Number.NEGATIVE_INFINITY;
+  #hasShed = false;
   readonly #waiting = new WaitingCallers();
   /** Attempts written so far, and how many of them were given to the transport. */
   #written = 0;
@@ -203,28 +215,62 @@ export class NodeStream {
     this.#probes = this.#probesAtOnce;
     for (const attempt of this.#attempts) if (attempt !== undefined) this.#judge(attempt, now);
     this.#sortBacklog(now);
+    this.#reportQueue(now);
+    // The line may be full of operations that the node holds, which only a later response shows.
+    const isBlocked =
+      this.#backlog.length > 0 && this.#isLineFull() && this.#answeredAt <= this.#sweptAt;
+    if (isBlocked && !this.#presence.isAsked) this.#write(this.#presence.ask(now));
+    this.#sweptAt = now;
     const all = this.#probes <= 0;
     this.#probesAtOnce = all ? Math.min(probesMost, 2 * this.#probesAtOnce) : probesLeast;
   }
 
-  /** Sends queued operations elsewhere if the node is silent, and drops finished ones. */
+  /** The node cannot see this queue, but its health report should. */
+  #reportQueue(now: number): void {
+    if (now - this.#reportedAt < reportMs || this.#stream === undefined) return;
+    const waitedMs = now - (this.#backlog.at(0)?.startedAt ?? now);
+    if ((waitedMs < reportMs && !this.#hasShed) || !this.#isMoving(now)) return;
+    this.#frame.uint(0x20, Math.ceil(waitedMs));
+    if (this.#hasShed) this.#frame.uint(0x28, 1);
+    this.#reportedAt = now;
+    this.#hasShed = false;
+    this.#sendSoon();
+  }
+
+  /** Sends queued operations elsewhere if the node is silent, and drops finished or late ones. */
   #sortBacklog(now: number): void {
     // A connection that is sending large items is active even without answers.
     const isSilent = Math.min(this.#silentMs(now), now - this.#takenAt) >= this.#progressMs();
+    // One for all, since making an error costs more than sending a request.
+    let shed: CacheError | undefined;
+    let late: CacheError | undefined;
     for (let left = this.#backlog.length; left > 0; left--) {
       const attempt = this.#backlog.shift();
       if (attempt === undefined || attempt.owner.over) continue;
       const { owner, overdueAt } = attempt;
       const isStuck = isSilent && now >= overdueAt + this.#openBytes / bytesPerMs;
       const leaves = isStuck && (owner.isOvertaken(attempt) || this.#probes-- > 0);
-      if (now >= owner.deadline) owner.failed(attempt, belatedError(this.#address));
-      else if (leaves) {
+      if (now >= owner.deadline) {
+        if (this.#isMoving(now)) this.#shedder.missed(attempt.timeoutMs, now);
+        late ??= belatedError(this.#address);
+        owner.failed(attempt, late);
+      } else if (!isSilent && this.#sheds(attempt, now)) {
+        this.#hasShed = true;
+        shed ??= shedError(this.#address);
+        owner.failed(attempt, shed);
+      } else if (leaves) {
         owner.failed(
           attempt,
           unsentError(this.#address, "the node is not reading queued requests"),
         );
       } else this.#backlog.push(attempt);
     }
+  }
+
+  /** A delete may be an invalidation, and a retry may follow an attempt that is still open. */
+  #sheds({ operation, isRepetition, startedAt, timeoutMs }: Attempt, now: number): boolean {
+    if (isRepetition || operation.kind === "delete" || operation.kind === "lock") return false;
+    return this.#shedder.sheds(now - startedAt, timeoutMs, now);
   }
 
   /** For how long the node has left requests unanswered. */
@@ -248,6 +294,7 @@ export class NodeStream {
       // Callers with a deadline shorter than a try also reveal a silent node.
       const isSilent = attempt.route.settled && this.#silentMs(now) >= this.#parts.tryTimeoutMs;
       if (isSilent) this.#parts.health.silent(this.#address, attempt.startedAt, now);
+      if (this.#isInLine(attempt, now)) this.#shedder.missed(attempt.timeoutMs, now);
       owner.expired(this.#address);
     } else if (attempt.overdueAt < never && owner.isInVain?.(attempt)) {
       attempt.overdueAt = never;
@@ -284,7 +331,11 @@ export class NodeStream {
    * later. Retrying elsewhere would only add load to both nodes.
    */
   #isInLine({ ticket }: Attempt, now: number): boolean {
-    return ticket > this.#reached && now - this.#answeredAt < this.#progressMs();
+    return ticket > this.#reached && this.#isMoving(now);
+  }
+
+  #isMoving(now: number): boolean {
+    return now - this.#answeredAt < this.#progressMs();
   }
 
   /** Milliseconds without progress after which a node is silent; more if it has much to read. */
@@ -316,6 +367,7 @@ export class NodeStream {
     if (this.#open++ === 0) this.#askedAt = this.#parts.turn.now();
     if (attempt.operation.waitMs !== undefined) this.#waiting.add(attempt);
     attempt.tag = tag;
+    attempt.ahead = this.#written - this.#reached;
     attempt.ticket = ++this.#written;
     attempt.bytes = this.#frame.length - before;
     this.#openBytes += attempt.bytes;
@@ -420,7 +472,12 @@ export class NodeStream {
     this.#goOn();
   }
 
+  #isLineFull(): boolean {
+    return this.#written - this.#reached >= this.#line.size;
+  }
+
   #hasRoom(): boolean {
+    if (this.#isLineFull()) return false;
     const isPaced = this.#open - this.#waiting.parked >= this.#pace;
     return !isPaced && this.#open < this.#window && this.#unsent.bytes < unsentBytesMax;
   }
@@ -474,6 +531,9 @@ export class NodeStream {
     this.#waiting.answered(attempt);
     this.#learn(attempt, now);
     if (attempt.ticket > this.#reached) {
+      const { ticket, ahead, startedAt, timeoutMs } = attempt;
+      const msMax = Math.max(quickMs, this.#shedder.waitMsMax(timeoutMs, now));
+      this.#line.passed(ticket - this.#reached, ahead, now - startedAt, msMax);
       this.#reached = attempt.ticket;
       this.#waiting.reached(attempt.ticket);
     }
@@ -525,6 +585,8 @@ export class NodeStream {
     this.#openBytes = 0;
     this.#waiting.clear();
     this.#pace = firstPace;
+    this.#line = new DelayWindow(lineMin);
+    this.#reached = this.#written;
     const sent = this.#sent;
     const unsent =
       never ??
@@ -551,6 +613,12 @@ function goesFirst({ operation, isRepetition }: Attempt): boolean {
 function tooMany(): CacheError {
   const text = `the client's send queue is full (${backlogMax} operations); reduce concurrency`;
   return new CacheError("OVERLOADED", text);
+}
+
+/** The client does not retry it either, since it would only queue again. */
+function shedError(address: string): CacheError {
+  const text = `requests for ${address} arrive faster than it or its link can serve them`;
+  return new CacheError("OVERLOADED", `${text}; this one was not sent, retry later`);
 }
 
 /** The error for an argument that the protocol cannot carry. */

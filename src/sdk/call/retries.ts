@@ -219,10 +219,15 @@ export class Retries implements Past {
     const { attemptsMax } = settings;
     if (learned && attempt < attemptsMax) return 0;
     // The node is healthy but rate-limits this client, so it is not marked as failed.
-    const { retryAfterMs = 0 } = failureOf(failure) ?? {};
+    const { retryAfterMs = 0, isShed } = failureOf(failure) ?? {};
     if (retryAfterMs > 0) {
       const pauseMs = retryAfterMs * (1 + Math.random());
       return now() + pauseMs < deadline ? pauseMs : undefined;
+    }
+    // Another node would only forward it to the same queue.
+    if (isShed) {
+      if (!budget.spendOnShed()) return undefined;
+      return nextDelay({ attempt, attemptsMax, now: now(), deadline }, backoff);
     }
     this.#note(one.address);
     if (attempt >= attemptsMax || now() >= deadline) return undefined;

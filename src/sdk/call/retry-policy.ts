@@ -42,6 +42,9 @@ export type RetryQuestion = {
   readonly deadline: number;
 };
 
+/** Retries add at most a tenth to the load of a node that sheds requests. */
+const shedRetries = { capacity: 100, earned: 0.1 };
+
 /**
  * A token bucket for the retries of all operations of a client. Every success earns a fraction of a
  * token, and every retry spends one. When the bucket is empty, only `floorPerSecond` retries a
@@ -53,6 +56,7 @@ export class RetryBudget {
   readonly #earned: number;
   readonly #floorPerSecond: number;
   #tokens: number;
+  #shedTokens = shedRetries.capacity;
   #refilledAt: number;
 
   constructor(
@@ -72,6 +76,14 @@ export class RetryBudget {
 
   earn(): void {
     if (this.#tokens < this.#capacity) this.#tokens += this.#earned;
+    if (this.#shedTokens < shedRetries.capacity) this.#shedTokens += shedRetries.earned;
+  }
+
+  /** Takes a token for retrying a request that a node has shed. Only successes earn those. */
+  spendOnShed(): boolean {
+    if (this.#shedTokens < 1) return false;
+    this.#shedTokens -= 1;
+    return true;
   }
 
   /** Takes a token for one retry. Returns false when none is left. */

@@ -220,9 +220,8 @@ export class Claims<Value> {
 
 /** Whether the caller gets this error, instead of loading without the cache. */
 function isFinal(error: unknown, { strict }: { readonly strict: boolean }): boolean {
-  return (
-    strict || !(error instanceof CacheError) || ownErrors.has(error.code) || isAccessError(error)
-  );
+  if (strict || !(error instanceof CacheError)) return true;
+  return error.code === "ORIGIN_BUSY" || ownErrors.has(error.code) || isAccessError(error);
 }
 
 /** The error for a caller that the origin's load limit blocked until its timeout. */

@@ -156,14 +156,27 @@ export class LoadCalls<Value> {
         resolve(claim.status === "UNREADABLE" ? this.#replace(key, claim, options) : claim);
       };
       const failed = (error: unknown): void => {
-        if (!isAccessError(error) || error.code !== "PERMISSION_DENIED") reject(error);
-        else {
+        if (!isAccessError(error) || error.code !== "PERMISSION_DENIED") {
+          reject(this.#withinOriginLimit(error));
+        } else {
           this.#denied = { error, until: parts.now() + deniedMs };
           resolve(this.#read(question, error));
         }
       };
       new OperationRun(parts, operation, options, answered, failed).begin();
     });
+  }
+
+  /**
+   * An overloaded node still grants the origin's whole limit to the requests that it serves, so
+   * those that were shed must not load beside them.
+   */
+  #withinOriginLimit(error: unknown): unknown {
+    const { parts, name } = this.#home;
+    if (!(error instanceof CacheError) || error.code !== "OVERLOADED") return error;
+    if (parts.fallback.paceOf(name).perSecond === undefined) return error;
+    const text = "the cache is overloaded, and loading without it would exceed the origin's limit";
+    return new CacheError("ORIGIN_BUSY", `${text}; retry later`, { cause: error });
   }
 
   /** A caller that could load the value within its time does not wait longer for the cache. */

@@ -5,6 +5,7 @@ import { healthOf } from "../../model/cluster-health.js";
 import { counterOf, ordinalOf } from "../../model/sequence.js";
 import { copiesOf } from "../../model/shard-map.js";
 import type { PrometheusMetrics } from "../../platform/prometheus-metrics.js";
+import type { DelayMeter } from "../../service/admin/delay-meter.js";
 import { factsIn } from "./readiness.js";
 
 /** Events that are worth an alert or a line on a board. */
@@ -12,10 +13,12 @@ const countedEvents = ["failover", "cold-start", "promotion", "loss", "hand-over
 
 export class ClusterGauges {
   readonly #node: NodeDriver;
+  readonly #delays: DelayMeter;
   readonly #events = new Map(countedEvents.map((kind) => [kind, 0]));
   #seen = 0;
 
-  constructor(node: NodeDriver) {
+  constructor(node: NodeDriver, delays: DelayMeter) {
+    this.#delays = delays;
     this.#node = node;
     node.machine.listen(({ history }, before) => {
       if (history === before.history) return;
@@ -28,6 +31,11 @@ export class ClusterGauges {
   measure(metrics: PrometheusMetrics): void {
     const { losses } = this.#node.state;
     this.#measureHealth(metrics);
+    const { eventLoopMs, queueMs, replicationMs, isShedding } = this.#delays.report();
+    metrics.gauge("holdfast_delay_seconds", eventLoopMs / 1000, { kind: "event_loop" });
+    metrics.gauge("holdfast_delay_seconds", queueMs / 1000, { kind: "queue" });
+    metrics.gauge("holdfast_delay_seconds", replicationMs / 1000, { kind: "replication" });
+    metrics.gauge("holdfast_shedding", Number(isShedding));
     let lost = 0;
     let unknown = 0;
     for (const { lostCount, staleIn } of losses) {

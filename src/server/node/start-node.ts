@@ -40,6 +40,7 @@ import { systemClock } from "../../platform/system-clock.js";
 import { timedLogStore } from "../../platform/timed-log-store.js";
 import { defaultRaftConfig, timingForLease } from "../../raft/config.js";
 import { createBatchProgram } from "../../redis/batch-program.js";
+import type { DelayMeter } from "../../service/admin/delay-meter.js";
 import type { CacheService } from "../../service/cache-service.js";
 import type { LinkProgress } from "../../service/link/link-progress.js";
 import { createNodeServices, type NodeServices } from "../../service/node-services.js";
@@ -165,7 +166,7 @@ async function compose(
   const shown = consoleOf({ node, backend, meter, guard, items, redis, isSecure: !!tls });
   const counted = { transport, metrics, meter, syncs, byNamespace: config.namespaceMetrics };
   const { links } = services.data.invalidations.subscriptions;
-  const measured = { cache, flushes: origins.flushes, links, ...counted };
+  const measured = { cache, flushes: origins.flushes, links, admin: backend.admin, ...counted };
   const commands = restApiOf(node, grpc, { redis, guard, bounds });
   const http = httpServer(node, { ...measured, guard, console: shown, commands });
   await grpc.listen(config.listen, tls?.doors);
@@ -266,7 +267,9 @@ function httpServer(
     commands,
     byNamespace,
     transport,
+    admin,
   }: {
+    readonly admin: { readonly delays: DelayMeter };
     readonly transport: Pick<TcpPeerTransport, "measure">;
     readonly commands: RestApi;
     readonly byNamespace: boolean;
@@ -283,7 +286,7 @@ function httpServer(
   const requests = new RequestGauges(meter, byNamespace);
   metrics.addDurations("holdfast_request_seconds", () => requests.durations());
   metrics.addDurations("holdfast_raft_sync_seconds", () => [{ labels: {}, latencies: syncs }]);
-  const cluster = new ClusterGauges(node);
+  const cluster = new ClusterGauges(node, admin.delays);
   const outside = new Outside(node);
   metrics.gauge("holdfast_build_info", 1, { version: releaseVersion(), node: node.self });
   return new HttpServer({

@@ -25,7 +25,8 @@ import {
 } from "../../model/namespace-schema.js";
 import { askNodes } from "./ask-nodes.js";
 import { ControlReader, refusalAsOf, type StateAge } from "./control-reader.js";
-import { type NodeReport, nodeReport } from "./node-report.js";
+import { DelayMeter } from "./delay-meter.js";
+import { fullNodeReport, fullReportsSince, type NodeReport, nodeReport } from "./node-report.js";
 import { Waiters } from "./waiters.js";
 
 /** A committed change, or the reason why there is none. */
@@ -92,6 +93,7 @@ const nothing = new Uint8Array(0);
 const reportMs = 1000;
 
 export class AdminService {
+  readonly delays = new DelayMeter();
   readonly #node: NodeDriver;
   readonly #pid: number;
   readonly #hasKeys: AdminServiceOptions["hasKeys"];
@@ -102,13 +104,18 @@ export class AdminService {
     this.#node = options.node;
     this.#hasKeys = options.hasKeys;
     this.#pid = options.pid;
-    this.#node.calls.serve("status", ({ reply }) => reply(nodeReport.encode(this.ownReport())));
+    this.#node.calls.serve("status", ({ payload, reply }) => {
+      reply((payload.length === 0 ? nodeReport : fullNodeReport).encode(this.ownReport()));
+    });
     this.#reader = new ControlReader(this.#node, this.#waiters);
     this.#node.onProgress(() => this.#waiters.check());
     this.#node.onTick(
       (now) => this.#waiters.expire(now),
       () => !this.#waiters.isEmpty,
     );
+    this.#node.onTick((now, lateMs) => {
+      this.delays.tick(now, lateMs, this.#node.leased(now, 0)?.throttles.delayMs(now) ?? 0);
+    });
     this.#node.onStop(() => this.#waiters.stop());
   }
 
@@ -121,6 +128,7 @@ export class AdminService {
       term,
       leader,
       bytesUsed,
+      delays: this.delays.report(),
       serving: this.#node.servingShards(),
     };
   }
@@ -130,11 +138,12 @@ export class AdminService {
     const deadline = after(this.#node.options.ports.clock.now(), reportMs);
     const reports = new Map<NodeId, NodeReport>([[this.#node.self, this.ownReport()]]);
     const others = this.#knownNodes().filter((id) => id !== this.#node.self);
+    const isFull = this.#node.state.clusterVersion >= fullReportsSince;
     const question = {
       method: "status",
-      payload: nothing,
+      payload: isFull ? Uint8Array.of(fullReportsSince) : nothing,
       deadline,
-      decode: nodeReport.decode,
+      decode: (isFull ? fullNodeReport : nodeReport).decode,
     } as const;
     let asOf: StateAge | undefined;
     let isHeard = false;

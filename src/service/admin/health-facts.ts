@@ -8,6 +8,7 @@ import type { HealthFacts } from "../../model/cluster-health.js";
 import type { NodeId, ShardId } from "../../model/ids.js";
 import { leftOutOf } from "../../model/settings.js";
 import type { Member } from "../../model/shard-map.js";
+import type { NodeReport } from "./node-report.js";
 
 export type HealthSources = {
   readonly state: ControlState;
@@ -17,7 +18,7 @@ export type HealthSources = {
   readonly lostVotes: readonly NodeId[];
   /** What all nodes were asked just now. Without it, the leader's judgement in the log counts. */
   readonly asked?: {
-    readonly reports: { has(node: NodeId): boolean };
+    readonly reports: ReadonlyMap<NodeId, NodeReport>;
     readonly serving: ReadonlySet<ShardId>;
   };
 };
@@ -69,6 +70,9 @@ export function healthFacts(sources: HealthSources): HealthFacts {
     voters,
     silentVoters: voters.filter((id) => !answers(id)),
     lostVotes,
+    delays: [...(asked?.reports ?? [])].flatMap(([node, { delays }]) =>
+      delays ? { node, ...delays } : [],
+    ),
     copies: settings.copies,
   };
 }

@@ -1,8 +1,29 @@
 // The status report that a node sends to the peer that handles an admin request.
 
-import { counter, list, message, struct, type ValueOf, word } from "../../base/shape.js";
+import {
+  counter,
+  flag,
+  lackable,
+  list,
+  message,
+  optional,
+  since,
+  struct,
+  type ValueOf,
+  word,
+} from "../../base/shape.js";
 import { nodeNameOrNone, type ShardId } from "../../model/ids.js";
 import type { Role } from "../../raft/ready.js";
+
+/** The cluster version from which on a request with a payload gets the newer fields. */
+export const fullReportsSince = 5;
+
+const delays = struct({
+  eventLoopMs: counter(),
+  queueMs: counter(),
+  replicationMs: counter(),
+  isShedding: flag,
+});
 
 const report = struct({
   pid: counter(),
@@ -12,7 +33,9 @@ const report = struct({
   bytesUsed: counter(),
   /** Shards that the node serves as primary with a valid lease. */
   serving: list(counter<ShardId>()),
+  delays: lackable(since(fullReportsSince, optional(delays), undefined), undefined),
 });
 export type NodeReport = ValueOf<typeof report>;
 
 export const nodeReport = message(report);
+export const fullNodeReport = message(report, undefined, fullReportsSince);

@@ -44,7 +44,13 @@ export function statusMessage(
 ): cache.v1.GetStatusResponse.$Properties {
   const { state, leader, term } = status;
   const { settings } = state;
-  const { shards, voters, silentVoters, copies } = healthFacts({ ...status, asked: status });
+  const {
+    shards,
+    voters,
+    silentVoters,
+    copies,
+    delays = [],
+  } = healthFacts({ ...status, asked: status });
   return {
     clusterId: state.clusterId ?? "",
     leader: leader ?? null,
@@ -58,6 +64,8 @@ export function statusMessage(
       shortOfCopies: [...shards.shortOfCopies],
     },
     answeredBy: self,
+    delays: [...delays],
+    itemBytes: [...status.reports.values()].reduce((sum, { bytesUsed }) => sum + bytesUsed, 0),
     asOf: asOfMessage(status.asOf, self),
     clusterVersion: version,
     nextVersion: next ?? null,

@@ -2,6 +2,8 @@
 // responds to each as soon as it completes. Simple gets and sets are served while their frame is
 // read; all others take the same path as unary calls. Hot path: bench:sdk.
 
+import { LoadShedder } from "../../../base/load-shedder.js";
+import { type Instant, longAgo } from "../../../base/time.js";
 import type { ShardFastPath } from "../../../driver/shard/fast-path.js";
 import type { Executed } from "../../../driver/shard/shard-call.js";
 import { cache } from "../../../gen/messages.js";
@@ -73,6 +75,13 @@ const operationsPerLook = 16;
 /** Smaller writes never pause a stream, so that a stalled shard does not delay the others. */
 const largeWriteBytes = 512 * 1024;
 
+/** Deletes may be invalidations, and other callers wait for fills and locks. */
+const sheddable: ReadonlySet<number> = new Set([operationField.get, operationField.set]);
+const shedError = {
+  ...errorMessage(new CacheError("OVERLOADED", "the request queued too long; retry later")),
+  shed: true,
+};
+
 const path = "/cache.v1.CacheService/Session";
 
 /** Serves one stream until the client ends it, or {@link finish} is called. */
@@ -99,6 +108,10 @@ export class RequestStream {
   readonly #bound: RateLimiter | undefined;
   /** Whether a frame is being read. Its answers are sent together at its end. */
   #reading = false;
+  readonly #shedder = new LoadShedder();
+  /** When the current frame first had to wait, and how long ago that was when reading went on. */
+  #queuedAt: Instant = longAgo;
+  #queuedMs = 0;
   #resting = false;
   #ending = false;
   #ended = false;
@@ -152,10 +165,12 @@ export class RequestStream {
   #take(frame: Buffer): void {
     if (this.#ended) return;
     this.#reader.open(frame);
+    this.#queuedMs = 0;
     if (this.#share.isSpent) {
       this.#stream.pause();
       this.#rest();
     } else this.#read();
+    if (this.#reader.at < frame.length) this.#queuedAt = this.#context.clock.now();
     this.#reader.keepRest();
   }
 
@@ -180,6 +195,9 @@ export class RequestStream {
           const end = reader.end(limit);
           this.#hear(reader.copy(reader.at, end));
           reader.at = end;
+        } else if (key === 0x20) this.#connection.delays.queued(reader.varint());
+        else if (key === 0x28) {
+          if (reader.varint() !== 0) this.#connection.delays.shed();
         } else reader.skip(key, limit);
         isSpent = taken % operationsPerLook === 0 && this.#share.isSpent;
         if (isSpent) break;
@@ -220,7 +238,11 @@ export class RequestStream {
   /** Continues after a pause: answers were sent, or a new turn has begun. */
   #goOn(): void {
     if (this.#ended || this.#resting) return;
-    if (this.#reader.at < this.#reader.buffer.length) this.#read();
+    if (this.#reader.at < this.#reader.buffer.length) {
+      this.#queuedMs = this.#context.clock.now() - this.#queuedAt;
+      this.#connection.delays.queued(this.#queuedMs);
+      this.#read();
+    }
     const isRead = this.#reader.at >= this.#reader.buffer.length;
     if (isRead && !this.#resting && !this.#ending && !this.#isCongested()) this.#stream.resume();
     this.#endIfDone();
@@ -246,6 +268,7 @@ export class RequestStream {
     const operation = this.#operation;
     operation.read(this.#reader, end);
     const { tag, field } = operation;
+    if (this.#queuedMs > 0 && this.#sheds()) return;
     try {
       if (field !== operationField.cancel) this.#bound?.take();
       if (field === operationField.get && this.#get(tag)) return;
@@ -260,6 +283,23 @@ export class RequestStream {
       // The client opens another stream, with the credentials that it has by now.
       if (refusal.code === "UNAUTHENTICATED") this.finish();
     }
+  }
+
+  /** Rejects the current operation if it has waited too long. Returns whether it did. */
+  #sheds(): boolean {
+    const { tag, field, deadlineMs } = this.#operation;
+    if (deadlineMs === 0 || !sheddable.has(field)) return false;
+    const waitedMs = this.#queuedMs;
+    const now = this.#queuedAt + waitedMs;
+    if (waitedMs >= deadlineMs) this.#shedder.missed(deadlineMs, now);
+    else if (!this.#shedder.sheds(waitedMs, deadlineMs, now)) return false;
+    this.#plain.end();
+    this.#connection.delays.shed();
+    this.#out.results.bytes(
+      0x0a,
+      cache.v1.SessionResult.encode({ tag, error: shedError }).finish(),
+    );
+    return true;
   }
 
   /** Whether the operation has no rare field and none out of range. */

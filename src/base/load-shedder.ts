@@ -1,0 +1,44 @@
+// Decides which queued requests to reject by how long they have waited. A first-in, first-out queue
+// under lasting overload serves every request just too late. A burst looks the same at first, so
+// nothing is shed until requests keep missing their deadlines in a queue that moves.
+
+import type { Duration } from "./time.js";
+
+/** Misses that are closer together may all be the result of one pause. */
+const confirmMs: Duration = 100;
+/** The overload is over when nothing was missed or shed for so long. */
+const calmMs: Duration = 1000;
+/** During an overload, the part of its timeout that a request may wait. */
+const waitedPart = 1 / 4;
+
+export class LoadShedder {
+  #firstMissAt = Number.NEGATIVE_INFINITY;
+  #calmAt = Number.NEGATIVE_INFINITY;
+  /** The longest timeout that is known to be too short; 0 = none. */
+  #timeoutMs: Duration = 0;
+
+  /** A request has reached its deadline while those before it were being served. */
+  missed(timeoutMs: Duration, now: number): void {
+    if (now >= this.#calmAt) {
+      this.#firstMissAt = now;
+      this.#timeoutMs = 0;
+    }
+    this.#calmAt = now + calmMs;
+    if (now - this.#firstMissAt < confirmMs) return;
+    // Equal timeouts differ by rounding.
+    this.#timeoutMs = Math.max(this.#timeoutMs, timeoutMs + 1);
+  }
+
+  /** How long a request may wait. An impatient caller's misses cost patient ones nothing. */
+  waitMsMax(timeoutMs: Duration, now: number): Duration {
+    const isAtRisk = now < this.#calmAt && timeoutMs <= this.#timeoutMs;
+    return isAtRisk ? timeoutMs * waitedPart : Number.POSITIVE_INFINITY;
+  }
+
+  /** Whether to reject a request that has waited so long. */
+  sheds(waitedMs: Duration, timeoutMs: Duration, now: number): boolean {
+    if (waitedMs <= this.waitMsMax(timeoutMs, now)) return false;
+    this.#calmAt = now + calmMs;
+    return true;
+  }
+}

@@ -1,0 +1,224 @@
+// Slows asynchronous writers down to the rate of a slow backup (PROTOCOL §5). Deletes and in-sync
+// writes wait for all earlier records of their shard, so unlimited lag would make them time out.
+// A held write has changed nothing yet, and is evaluated again when its turn comes.
+
+import { DelayWindow } from "../../base/delay-window.js";
+import { hash32 } from "../../base/hash.js";
+import { RingBuffer } from "../../base/ring-buffer.js";
+import { after, type Duration, type Instant } from "../../base/time.js";
+import { CacheError } from "../../model/cache-error.js";
+import { valueBytesOf } from "../../model/data-request.js";
+import type { Sequence } from "../../model/ids.js";
+import { limits } from "../../model/limits.js";
+import type { MutationRequest } from "../../model/shard-store.js";
+import type { Replica } from "../../replication/replica.js";
+import { refuse, type ShardCall } from "./shard-call.js";
+
+/** Smaller writes have a window of their own, so that they do not wait behind a bulk load. */
+const largeBytes = 1024;
+const recordBytes = 64;
+const windowBytesMin = 16 * 1024;
+/** With more, the backups of other shards on the same link would leave their in-sync sets. */
+const lagMsMax: Duration = 400;
+/** A throttle ends when it has not been needed for so long. */
+const calmMs: Duration = 1000;
+/** A write is rejected this long before its deadline, so that the caller learns the outcome. */
+const returnMs: Duration = 250;
+
+type Primary = {
+  readonly replica: Pick<Replica, "backups" | "last" | "askForAcks">;
+  /** Returns false, without a response, when it may not serve now. */
+  execute(request: MutationRequest, call: ShardCall): boolean;
+};
+
+type Held = { readonly request: MutationRequest; readonly call: ShardCall };
+
+type Sent = {
+  readonly previous: Sequence;
+  readonly bytes: number;
+  readonly ahead: number;
+  readonly at: Instant;
+};
+
+class Lane {
+  readonly window = new DelayWindow(windowBytesMin, windowBytesMin);
+  readonly sent = new RingBuffer<Sent>();
+  sentBytes = 0;
+  readonly held = new RingBuffer<Held>();
+  /** How many writes are held for each key, by its hash. */
+  readonly keys = new Map<number, number>();
+
+  get hasRoom(): boolean {
+    return this.sentBytes < this.window.size;
+  }
+
+  confirm(replicated: Sequence, now: Instant): void {
+    for (let one = this.sent.at(0); one && one.previous < replicated; one = this.sent.at(0)) {
+      this.sent.shift();
+      this.sentBytes -= one.bytes;
+      this.window.passed(one.bytes, one.ahead, now - one.at, lagMsMax);
+    }
+  }
+}
+
+type Throttle = {
+  readonly primary: Primary;
+  /** Of one epoch. */
+  readonly backups: NonNullable<Replica["backups"]>;
+  readonly lanes: readonly [small: Lane, large: Lane];
+  calmAt: Instant;
+};
+
+/** The throttled primaries of a process. */
+export class WriteThrottles {
+  /** Grows whenever a write begins to wait. */
+  begun = 0;
+  readonly #throttles = new Map<object, Throttle>();
+  readonly #held = { count: 0, bytes: 0 };
+  #resumed: ShardCall | undefined;
+
+  get isBusy(): boolean {
+    return this.#throttles.size > 0;
+  }
+
+  /** Whether this primary's writes must pass {@link holds}. */
+  has(primary: object): boolean {
+    return this.#throttles.size > 0 && this.#throttles.has(primary);
+  }
+
+  /** The longest time by which a write is held or a slow backup is behind. */
+  delayMs(now: Instant): Duration {
+    let ms = 0;
+    for (const { backups, lanes } of this.#throttles.values()) {
+      const waits = lanes.map(({ held }) => now - (held.at(0)?.call.now ?? now));
+      ms = Math.max(ms, backups.lag.lagMs, ...waits);
+    }
+    return ms;
+  }
+
+  /** Call it after each tick of a replica. */
+  watch(primary: Primary, now: Instant): void {
+    const { backups } = primary.replica;
+    // ⚑ slow-backup-slows-writers
+    if (backups?.lag.isSlow !== true || this.has(primary)) return;
+    const lanes = [new Lane(), new Lane()] as const;
+    this.#throttles.set(primary, { primary, backups, lanes, calmAt: after(now, calmMs) });
+  }
+
+  /**
+   * Takes over a write that is about to be logged, unless it may go ahead.
+   * @param insync whether its caller waits for the backups anyway
+   */
+  holds(primary: Primary, request: MutationRequest, call: ShardCall, insync: boolean): boolean {
+    const throttle = this.#throttles.size === 0 ? undefined : this.#throttles.get(primary);
+    if (throttle === undefined || !("key" in request)) return false;
+    // A blocking step would lose its place in its key's queue.
+    if (request.kind === "step" && (request.waitMs ?? 0) > 0) return false;
+    const isResumed = call === this.#resumed;
+    const bytes = bytesOf(request);
+    const hash = hash32(request.key);
+    // No write overtakes an earlier one of its key.
+    const behind = throttle.lanes.find(({ keys }) => keys.has(hash));
+    if (insync && (isResumed || behind === undefined)) return false;
+    const lane = behind ?? throttle.lanes[bytes < largeBytes ? 0 : 1];
+    if (isResumed || (lane.held.length === 0 && lane.hasRoom)) {
+      const previous = primary.replica.last();
+      lane.sent.push({ previous, bytes, ahead: lane.sentBytes, at: call.now });
+      lane.sentBytes += bytes;
+      primary.replica.askForAcks();
+      return false;
+    }
+    const held = this.#held;
+    if (held.count >= limits.parkedRequestsMax || held.bytes >= limits.parkedBytesMax) {
+      return refuse(call, tooFast());
+    }
+    lane.held.push({ request, call });
+    this.#count(lane, request, 1);
+    throttle.calmAt = after(call.now, calmMs);
+    this.begun++;
+    return true;
+  }
+
+  /** Rejects the writes whose time is up. */
+  tick(now: Instant): void {
+    for (const { lanes } of this.#throttles.values()) {
+      for (const lane of lanes) {
+        const isOver = ({ call }: Held): boolean =>
+          call.deadline - now <= Math.min(returnMs, now - call.now);
+        this.#reject(lane, isOver, tooFast);
+      }
+    }
+  }
+
+  /** Resumes the writes for which acknowledgements have made room. */
+  settle(now: Instant): void {
+    if (this.#throttles.size === 0) return;
+    for (const throttle of this.#throttles.values()) {
+      const { primary, backups, lanes } = throttle;
+      if (primary.replica.backups !== backups) {
+        this.end(primary);
+        continue;
+      }
+      for (const lane of lanes) {
+        lane.confirm(backups.replicated, now);
+        if (lane.held.length > 0 || backups.lag.isSlow) throttle.calmAt = after(now, calmMs);
+        while (lane.held.length > 0 && (lane.hasRoom || backups.lag.isStalled)) {
+          this.#resume(primary, lane, now);
+        }
+      }
+      if (now >= throttle.calmAt || backups.lag.isStalled) this.end(primary);
+    }
+  }
+
+  /** Stops throttling a primary, and lets the callers of its held writes retry. */
+  end(primary: Primary): void {
+    const lanes = this.#throttles.get(primary)?.lanes ?? [];
+    this.#throttles.delete(primary);
+    for (const lane of lanes) this.#reject(lane, () => true, primaryChanged);
+  }
+
+  #resume(primary: Primary, lane: Lane, now: Instant): void {
+    const next = lane.held.shift();
+    if (next === undefined) return;
+    const { request, call } = next;
+    this.#count(lane, request, -1);
+    this.#resumed = { ...call, now };
+    const isTaken = primary.execute(request, this.#resumed);
+    this.#resumed = undefined;
+    if (!isTaken) refuse(call, primaryChanged());
+  }
+
+  #reject(lane: Lane, isOver: (held: Held) => boolean, errorOf: () => CacheError): void {
+    const all = [...lane.held];
+    const over = all.filter(isOver);
+    if (over.length === 0) return;
+    // A response may cause the next write at once, so the queue must be in order by then.
+    lane.held.clear();
+    for (const one of all) if (!isOver(one)) lane.held.push(one);
+    for (const { request } of over) this.#count(lane, request, -1);
+    const error = errorOf();
+    for (const { call } of over) refuse(call, error);
+  }
+
+  #count({ keys }: Lane, request: MutationRequest, sign: 1 | -1): void {
+    this.#held.count += sign;
+    this.#held.bytes += sign * bytesOf(request);
+    const hash = "key" in request ? hash32(request.key) : 0;
+    const count = (keys.get(hash) ?? 0) + sign;
+    if (count > 0) keys.set(hash, count);
+    else keys.delete(hash);
+  }
+}
+
+function bytesOf(request: MutationRequest): number {
+  return valueBytesOf(request) + recordBytes;
+}
+
+function tooFast(): CacheError {
+  const text = "writes arrive faster than this shard's backup receives them; retry later";
+  return new CacheError("OVERLOADED", text);
+}
+
+function primaryChanged(): CacheError {
+  return new CacheError("STALE_EPOCH", "the primary changed while the write awaited replication");
+}

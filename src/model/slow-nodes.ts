@@ -1,0 +1,43 @@
+// Finds nodes that are overloaded, or much slower than their peers, from their own measurements.
+
+/** What a node has measured in most of its last seconds. */
+export type NodeDelays = {
+  readonly node: string;
+  /** How late its timers run. */
+  readonly eventLoopMs: number;
+  /** How long requests wait for it, in the node or in clients. */
+  readonly queueMs: number;
+  /** How long writes wait for its backups. */
+  readonly replicationMs: number;
+  /** Whether it or its clients reject requests that have waited too long. */
+  readonly isShedding: boolean;
+};
+
+type Finding = { readonly text: string; readonly isGrave: boolean };
+
+/** A node is slow from this event loop delay on, if that is so many times its peers' median. */
+const slow = { fromMs: 40, times: 5, graveFromMs: 200 };
+const queuedFromMs = 1000;
+
+export function slowNodeProblems(delays: readonly NodeDelays[]): Finding[] {
+  const all = delays.toSorted((a, b) => a.eventLoopMs - b.eventLoopMs);
+  return all.flatMap(({ node: id, eventLoopMs, queueMs, replicationMs, isShedding }) => {
+    const findings: Finding[] = [];
+    const peers = all.filter(({ node }) => node !== id);
+    const usualMs = peers[(peers.length - 1) >> 1]?.eventLoopMs;
+    if (usualMs !== undefined && eventLoopMs >= Math.max(slow.fromMs, usualMs * slow.times)) {
+      const text = `${id} is slow: its event loop lags ${eventLoopMs} ms, its peers' ${usualMs} ms`;
+      findings.push({ text, isGrave: eventLoopMs >= slow.graveFromMs });
+    }
+    if (isShedding || queueMs >= queuedFromMs) {
+      const shed = isShedding ? ", and some are rejected" : "";
+      const text = `${id} or its link is overloaded: requests queue for ${queueMs} ms${shed}`;
+      findings.push({ text, isGrave: true });
+    }
+    if (replicationMs >= queuedFromMs) {
+      const text = `replication from ${id} is overloaded: writes queue for ${replicationMs} ms`;
+      findings.push({ text, isGrave: true });
+    }
+    return findings;
+  });
+}

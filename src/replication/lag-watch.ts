@@ -1,0 +1,45 @@
+// Detects in-sync backups that keep acknowledging records, but far behind the primary. A stalled
+// backup is not slow in this sense: it leaves the in-sync set instead (PROTOCOL §5).
+
+import { NumberQueue } from "../base/number-queue.js";
+import { after, type Duration, type Instant, longAgo } from "../base/time.js";
+import type { Sequence } from "../model/ids.js";
+
+const slowFromMs: Duration = 500;
+/** A backup that catches up after a pause is far behind for a tick or two. */
+const confirmations = 3;
+/** Backups that acknowledge nothing for so long are stalled. */
+const stalledMs: Duration = 1000;
+const samplesMax = 1024;
+
+export class LagWatch {
+  /** The age of the oldest record that a backup lacked at the last tick. */
+  lagMs: Duration = 0;
+  isSlow = false;
+  isStalled = false;
+  /** The last sequence at a tick and the time of that tick, in turn. */
+  readonly #samples = new NumberQueue();
+  #sampled = 0;
+  #replicated = 0;
+  #stalledAt: Instant = longAgo;
+  #lateAcks = 0;
+
+  /** @param replicated all in-sync backups have the records up to here */
+  tick(last: Sequence, replicated: Sequence, now: Instant): void {
+    const samples = this.#samples;
+    const hasMoved = replicated > this.#replicated;
+    this.#replicated = replicated;
+    if (hasMoved || samples.length === 0) this.#stalledAt = after(now, stalledMs);
+    if (last > Math.max(replicated, this.#sampled) && samples.length < 2 * samplesMax) {
+      samples.push(last);
+      samples.push(now);
+      this.#sampled = last;
+    }
+    while (samples.length > 0 && samples.at(0) <= replicated) samples.drop(2);
+    this.lagMs = samples.length === 0 ? 0 : now - samples.at(1);
+    this.isStalled = now >= this.#stalledAt;
+    if (this.lagMs < slowFromMs || this.isStalled) this.#lateAcks = 0;
+    else if (hasMoved) this.#lateAcks++;
+    this.isSlow = this.#lateAcks >= confirmations;
+  }
+}
