@@ -28,7 +28,7 @@ const longFiles = {
     "test/queues/**/*.test.ts",
     "test/link/link-worker.test.ts",
     "test/server/{documented-fields,local-cluster,processes,reload}.test.ts",
-    "test/redis/{like-redis,large-steps,rejected-requests}.test.ts",
+    "test/redis/{like-redis,large-steps,rejected-requests,request-paths}.test.ts",
     "test/sdk/{reconnect,unreachable-addresses}.test.ts",
     "test/redis/differential/*.test.ts",
     "test/simulation/live-{smoke,protocols}.test.ts",
@@ -41,7 +41,7 @@ const longFiles = {
   ],
   computing: [
     // Many seeds of a simulation. Some with killed processes are in the short run.
-    "test/simulation/{swarm,negative,command,directed,mutants,pool,shrink}.test.ts",
+    "test/simulation/{swarm,negative,command,directed,mutants,pool,shrink,redis-clients}.test.ts",
     "test/simulation/{disk,pause,partition,linearizability,change-time,budgets,clock-set-back}.test.ts",
     "jepsen-like/goldens/goldens.test.ts",
     "test/raft/random-network.test.ts",

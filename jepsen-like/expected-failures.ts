@@ -14,31 +14,6 @@ export type ExpectedFailure = {
 
 export const expectedFailures: readonly ExpectedFailure[] = [
   {
-    bug: "WATCH does not protect a transaction that is split into parts",
-    checks: /^order\/lost-update-(?:after-|in-keyless-script)/,
-    witness: [24, "none"],
-  },
-  {
-    bug: "Commands that a node has received are dropped when their client closes",
-    checks: /^order\/dropped-at-close/,
-    witness: [24, "none"],
-  },
-  {
-    bug: "Tracking clients are not notified of evictions",
-    checks: /^convergence\/(?:plain|broadcast|opt-in|script|transaction)-read-misses-eviction/,
-    witness: [24, "none"],
-  },
-  {
-    bug: "Some reads are not tracked",
-    checks: /^convergence\/(?:opt-out|undeclared-key|writing-transaction)-read-misses/,
-    witness: [24, "none"],
-  },
-  {
-    bug: "RENAME and COPY drop a value's tags",
-    checks: /^convergence\/survives-invalidation-after/,
-    witness: [24, "none"],
-  },
-  {
     bug: "Recovery deletes a journal that holds the only copy of some writes",
     checks: /^loss\/durable/,
     faults: ["flipped-bit", "truncated-journal", "older-journal", "late-boot"],
@@ -62,25 +37,10 @@ export const expectedFailures: readonly ExpectedFailure[] = [
     witness: [1761, "hung-disk"],
   },
   {
-    bug: "A forwarded read that is declined runs again after later commands",
-    checks: /^order\/(?:reads-go-back|later-write-seen)/,
-    witness: [1761, "reset-connections"],
-  },
-  {
-    bug: "A DEL is applied twice when it is sent again",
-    checks: /^order\/delete-repeated/,
-    witness: [1761, "reset-connections"],
-  },
-  {
     bug: "A node with a hung disk keeps its shards",
     checks: /^recovery\/errors/,
     faults: ["hung-disk"],
     witness: [1761, "hung-disk"],
-  },
-  {
-    bug: "A failover undoes the removal of an element, and a shortened TTL",
-    checks: /^convergence\/survives-(?:element-removal|expiry)/,
-    witness: [1761, "lag-and-kill"],
   },
   {
     bug: "Replication starves other requests on its link",

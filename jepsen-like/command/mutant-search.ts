@@ -29,11 +29,11 @@ function* trials(): Generator<Trial> {
 }
 
 /** Returns the first run that catches the mutant, or else the last one. */
-function search(): Trial & { readonly runs: number; readonly isCaught: boolean } {
+async function search(): Promise<Trial & { readonly runs: number; readonly isCaught: boolean }> {
   const deadline = performance.now() + (options.minutes ?? Number.POSITIVE_INFINITY) * 60_000;
   let last = { scenario: "", seed: 0, runs: 0, isCaught: false };
   for (const { scenario, seed } of trials()) {
-    const { failure } = runScenario(scenario, seed);
+    const { failure } = await runScenario(scenario, seed);
     const isCaught = failure !== undefined && killedBy(failure) !== undefined;
     last = { scenario, seed, runs: last.runs + 1, isCaught };
     if (isCaught || performance.now() >= deadline) break;
@@ -41,7 +41,7 @@ function search(): Trial & { readonly runs: number; readonly isCaught: boolean }
   return last;
 }
 
-const { scenario, seed, runs, isCaught } = search();
+const { scenario, seed, runs, isCaught } = await search();
 const result = await simCommand({ ...options, firstSeed: seed, seeds: 1 }, scenario, {
   aborted: false,
 });

@@ -47,12 +47,12 @@ export async function simCommand(
     if (totals.seeds % progressSeeds === 0) process.stderr.write(progressText(totals));
   };
   if (seeds === 1) {
-    const report = runHere(options, totals.scenario, (watch) => run(firstSeed, watch));
+    const report = await runHere(options, totals.scenario, (watch) => run(firstSeed, watch));
     hear(report);
     if (!json) process.stdout.write(`trace ${report.traceHash}\n`);
   } else {
     await runMany(options, scenario, stop, hear);
-    if (isRecorded(options)) runHere(options, scenario, (watch) => run(shown, watch));
+    if (isRecorded(options)) await runHere(options, scenario, (watch) => run(shown, watch));
   }
   // A shrunk plan could not be replayed with the mutant.
   const minimal = stop.aborted || mutant !== "" ? undefined : minimize(totals, plan);
@@ -66,7 +66,7 @@ function progressText({ seeds, failures, seedsPerMinute }: Totals): string {
   return `${seeds} seeds, ${failures.length} failed, ${seedsPerMinute} a minute\n`;
 }
 
-type SeedRun = (seed: number, watch: RunWatch) => SeedReport;
+type SeedRun = (seed: number, watch: RunWatch) => SeedReport | Promise<SeedReport>;
 
 async function runMany(
   options: Options,
@@ -90,18 +90,18 @@ function isRecorded({ history, report }: Options): boolean {
 }
 
 /** Runs one seed in this process, with all requested observers. */
-function runHere(
+async function runHere(
   options: Options,
   scenario: string,
-  run: (watch: RunWatch) => SeedReport,
-): FinishedJob {
+  run: (watch: RunWatch) => SeedReport | Promise<SeedReport>,
+): Promise<FinishedJob> {
   const { history: path, report: page, trace, json } = options;
   const recording = isRecorded(options) ? new Recording() : undefined;
   const out = json ? process.stderr : process.stdout;
   const print = trace ? (line: string): void => void out.write(`${line}\n`) : undefined;
   takeCheckCounts();
   const began = performance.now();
-  const report = run({ print, recording });
+  const report = await run({ print, recording });
   const milliseconds = performance.now() - began;
   if (recording !== undefined) {
     const { history, events } = recording;

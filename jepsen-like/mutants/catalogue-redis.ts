@@ -56,7 +56,7 @@ export const redisMutants: readonly Mutant[] = [
     rule: "§C1 a late reply replaces one that cannot be replayed",
     at: "late-reply-is-used",
     change: dropped,
-    scenarios: ["forward-slow-older-peer"],
+    scenarios: ["forward-slow-across-handover"],
     seedsMax: 3,
   },
   {
@@ -73,14 +73,6 @@ export const redisMutants: readonly Mutant[] = [
     at: "lost-answer-is-reported",
     change: dropped,
     scenarios: ["forward-answer-lost"],
-    seedsMax: 3,
-  },
-  {
-    name: "retry-overtakes-held-reply",
-    rule: "§16 a retry fails only after the reply that it cannot replay has left",
-    at: "lost-reply-follows-original",
-    change: valued("false"),
-    scenarios: ["forward-resent-while-replicating"],
     seedsMax: 3,
   },
   {

@@ -22,6 +22,7 @@ import { raftMutants } from "./catalogue-raft.js";
 import { redisMutants } from "./catalogue-redis.js";
 import { regionMutants } from "./catalogue-regions.js";
 import { replicationMutants } from "./catalogue-replication.js";
+import { requestMutants } from "./catalogue-requests.js";
 import { restartMutants } from "./catalogue-restarts.js";
 import { serviceMutants } from "./catalogue-service.js";
 import { splitMutants } from "./catalogue-splits.js";
@@ -59,6 +60,7 @@ export const catalogue: readonly Mutant[] = [
   ...durableMutants,
   ...stepMutants,
   ...redisMutants,
+  ...requestMutants,
   ...coordinationMutants,
   ...regionMutants,
 ];

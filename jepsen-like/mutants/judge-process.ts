@@ -5,4 +5,4 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { judge, type Trial } from "./judge.js";
 
 const trials = JSON.parse(readFileSync(0, "utf8")) as readonly Trial[];
-writeFileSync(1, JSON.stringify(judge(trials)));
+writeFileSync(1, JSON.stringify(await judge(trials)));

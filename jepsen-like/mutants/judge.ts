@@ -1,9 +1,8 @@
 // Runs scenarios against one build, mutated or not, and reports the first failure.
 
 import { AssertionError } from "../../src/base/assert.js";
-import { directedOf } from "../scenarios/directed/all.js";
-import { runDirected } from "../scenarios/directed/directed.js";
 import { planOf } from "../scenarios/plan.js";
+import { runScenario } from "../scenarios/run-scenario.js";
 import { runPlan, type SeedReport } from "../scenarios/run-seed.js";
 import { swarm } from "./mutant.js";
 
@@ -24,10 +23,10 @@ export type Verdict = {
 const faultsMs = 9000;
 
 /** Runs trials until a checker or an assertion stops one. */
-export function judge(trials: readonly Trial[]): Verdict {
+export async function judge(trials: readonly Trial[]): Promise<Verdict> {
   const voids: string[] = [];
   for (const [index, trial] of trials.entries()) {
-    const { failure } = run(trial);
+    const { failure } = await run(trial);
     if (failure === undefined) continue;
     const by = killedBy(failure);
     if (by === undefined) voids.push(`${trial.scenario} ${trial.seed}: ${failure.message}`);
@@ -39,9 +38,9 @@ export function judge(trials: readonly Trial[]): Verdict {
   return { runs: trials.length, killer: undefined, void: voids };
 }
 
-function run({ scenario, seed }: Trial): SeedReport {
+function run({ scenario, seed }: Trial): SeedReport | Promise<SeedReport> {
   if (scenario === swarm) return runPlan(planOf(seed, { faultsMs }));
-  return runDirected(directedOf(scenario), seed);
+  return runScenario(scenario, seed);
 }
 
 /**

@@ -8,22 +8,23 @@ import type { FinishedJob, SeedJob } from "./seed-pool.js";
 /** Refusals are errors, and frequent: only a failing seed is run again with stack traces. */
 const framesShown = 10;
 
-function run(job: SeedJob): FinishedJob {
+async function run(job: SeedJob): Promise<FinishedJob> {
   const began = performance.now();
   const go = () => ("plan" in job ? runPlan(job.plan) : runScenario(job.scenario, job.seed));
   Error.stackTraceLimit = 0;
   takeCheckCounts();
-  let report = go();
+  let report = await go();
   const checks = takeCheckCounts();
   const milliseconds = performance.now() - began;
   Error.stackTraceLimit = framesShown;
-  if (report.failure !== undefined) report = go();
+  if (report.failure !== undefined) report = await go();
   return { ...report, checks, milliseconds };
 }
 
-process.on("message", (job: SeedJob) => {
+process.on("message", async (job: SeedJob) => {
+  const finished = await run(job);
   // If the parent has died meanwhile, "disconnect" ends this process.
-  process.send?.(run(job), undefined, undefined, () => undefined);
+  process.send?.(finished, undefined, undefined, () => undefined);
 });
 // Ctrl-C and the signal of `timeout` reach the whole process group; the parent ends the run after
 // the present seeds.

@@ -14,7 +14,7 @@ import {
   recoveryMsMax,
 } from "./checkers/recovery.js";
 import { type Clock, type Namespace, sleep } from "./ports.js";
-import { type Round, Unavailable, type Workload } from "./round.js";
+import { nth, type Round, Unavailable, type Workload } from "./round.js";
 import { disconnects } from "./workloads/disconnects.js";
 import { keepCacheFull } from "./workloads/full-cache.js";
 import { backlog, blockedWorkers } from "./workloads/jobs.js";
@@ -32,8 +32,8 @@ export type InjectedFault = Omit<RoundFacts, "damaged"> & { readonly demand?: De
 export type RoundWorld = {
   /** Resolves when the fault has ended and all replicas are back; undefined = not injected. */
   readonly inject: () => Promise<InjectedFault | undefined>;
-  /** The result of `cachectl health`. */
-  readonly health: () => Promise<Pick<HealthSample, "isHealthy" | "summary">>;
+  /** The result of `cachectl health`. Absent = it is not checked. */
+  readonly health?: () => Promise<Pick<HealthSample, "isHealthy" | "summary">>;
   readonly storageOf: (namespace: Namespace) => Storage;
   readonly workloads: readonly WorkloadName[];
   readonly fullCache: boolean;
@@ -73,6 +73,7 @@ export async function runRound(round: Round, world: RoundWorld): Promise<Finding
 async function* findingsOf(round: Round, world: RoundWorld): AsyncGenerator<Finding[]> {
   const { clock } = round;
   if (world.fullCache) await keepCacheFull(round);
+  await subscribeToEvents(round);
   const steady = new SteadyLoad(round);
   await steady.start();
   const starts = [readiness, ...world.workloads.map((name) => workloads[name])];
@@ -80,7 +81,7 @@ async function* findingsOf(round: Round, world: RoundWorld): AsyncGenerator<Find
   const samples: HealthSample[] = [];
   round.repeat(1500, async () => {
     const sentAt = clock.now();
-    if (isNormal(steady, sentAt)) return;
+    if (world.health === undefined || isNormal(steady, sentAt)) return;
     samples.push({ sentAt, ...(await world.health()), endedAt: clock.now() });
   });
   await sleep(clock, warmUpMs);
@@ -106,6 +107,13 @@ async function* findingsOf(round: Round, world: RoundWorld): AsyncGenerator<Find
     yield checkSurvival(items, world.storageOf(namespace), fault);
   }
   yield* await Promise.all(checks.map((check) => check({ ...fault, damaged })));
+}
+
+/** Nodes generate keyspace events only while they have a subscriber. */
+async function subscribeToEvents(round: Round): Promise<void> {
+  const node = nth(round.network.nodes, 0);
+  const client = round.client({ protocol: "proxy", node, namespace: "default" });
+  await client.call("SUBSCRIBE", "__keyevent@0__:none");
 }
 
 /** Returns the time at which service was normal, or at which the wait ended. */

@@ -3,6 +3,7 @@
 import { directedScenarios } from "./directed/all.js";
 import { faultNames } from "./faults.js";
 import { type Plan, planOf, withDurable, withFullNodes } from "./plan.js";
+import { redisClientScenarios } from "./redis-clients/faults.js";
 import { spreadOut } from "./region-plan.js";
 import { type Scenario, scenarios } from "./scenarios.js";
 import { workloadNamespaces } from "./workload.js";
@@ -35,5 +36,5 @@ export function planOfScenario(scenario: Scenario, seed: number): Plan {
 /** The scenarios of the simulated world with their summaries: random ones, then directed ones. */
 export function simScenarios(): readonly Pick<Scenario, "name" | "summary">[] {
   const directed = directedScenarios.map(({ name, rule }) => ({ name, summary: rule }));
-  return [...scenarios, ...directed];
+  return [...scenarios, ...redisClientScenarios, ...directed];
 }

@@ -2,12 +2,20 @@
 
 import { directedScenarios } from "./directed/all.js";
 import { runDirected } from "./directed/directed.js";
+import { redisClientScenarios } from "./redis-clients/faults.js";
+import { runRedisClients } from "./redis-clients/run.js";
 import { planOfScenario, simScenarios } from "./registry.js";
 import { type RunWatch, runPlan, type SeedReport } from "./run-seed.js";
 import { scenarioOf } from "./scenarios.js";
 
 /** @throws when there is no scenario of that name */
-export function runScenario(name: string, seed: number, watch: RunWatch = {}): SeedReport {
+export async function runScenario(
+  name: string,
+  seed: number,
+  watch: RunWatch = {},
+): Promise<SeedReport> {
+  if (redisClientScenarios.some((one) => one.name === name))
+    return await runRedisClients(name, seed, watch);
   const scenario = scenarioOf(name);
   if (scenario !== undefined) return runPlan(planOfScenario(scenario, seed), watch);
   const directed = directedScenarios.find((one) => one.name === name);

@@ -323,6 +323,12 @@ export class Namespace {
     this.sampler?.read(this, hash, none, now);
   }
 
+  /** Removes the last lookup from the hit ratio. It still counts as a use for eviction. */
+  uncount(isHit: boolean): void {
+    this.counts[isHit ? "hits" : "misses"]--;
+    this.sampler?.uncount(isHit);
+  }
+
   /** The largest footprint that an item may have here, or one with pages. */
   itemBytesMax(isPaged = false): { readonly bytes: number; readonly limit: string } {
     const { maxBytes } = this.config;

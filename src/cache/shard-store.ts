@@ -192,10 +192,12 @@ export class CacheShardStore implements ShardStore {
   }
 
   uncount(id: NamespaceId, isHit: boolean): void {
-    const namespace = this.#state.namespace(id);
-    if (namespace === undefined) return;
-    namespace.counts[isHit ? "hits" : "misses"]--;
-    namespace.sampler?.uncount(isHit);
+    this.#state.namespace(id)?.uncount(isHit);
+  }
+
+  countAgain(id: NamespaceId, isHit: boolean): void {
+    const counts = this.#state.namespace(id)?.counts;
+    if (counts !== undefined) counts[isHit ? "hits" : "misses"]++;
   }
 
   tagsOf(name: KeyName): readonly string[] {

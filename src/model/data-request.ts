@@ -34,6 +34,7 @@ import {
 } from "./ids.js";
 import { limits } from "./limits.js";
 import type { ReadMode, WriteConcern } from "./namespace-config.js";
+import type { OperationLabel } from "./step.js";
 import { payloadBytes, type StepPayload, type StepProgram } from "./step.js";
 
 /** How long an item lives: milliseconds, without end, or the namespace's default. */
@@ -243,6 +244,8 @@ export const dataRequest = union({
     program: unsent<StepProgram>(),
     /** Whether that program commits a long operation. */
     isReplay: unsent<boolean>(),
+    /** Its label in request metrics. Default: its kind. */
+    operation: unsent<OperationLabel>(),
     /** Whether it may only read. Then replicas may answer, as for a `get`. */
     isRead: flag,
     ...asWritten,
@@ -507,4 +510,9 @@ export function isRead(request: DataRequest): boolean {
     kind === "refused" ||
     (kind === "step" && request.isRead)
   );
+}
+
+/** A request's label in metrics. */
+export function labelOf(request: DataRequest): DataRequest["kind"] {
+  return (request.kind === "step" && request.operation) || request.kind;
 }

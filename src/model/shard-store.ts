@@ -90,6 +90,8 @@ export type Evaluation =
       readonly elsewhere?: readonly Eviction[];
       /** Whether the reply waits for every in-sync copy, by the effective write concern. */
       readonly insync: boolean;
+      /** Whether `min_in_sync` and `survive=region` do not apply, although the reply waits. */
+      readonly acceptsFewReplicas?: boolean;
       readonly outcome: MutationOutcome;
       /** Whether there was a live item before (delete, touch). */
       readonly existed: boolean;
@@ -124,6 +126,9 @@ export type Evaluation =
       readonly result?: Uint8Array | undefined;
       /** It would rather wait for this, if its caller does. */
       readonly awaits?: StepWait | undefined;
+      readonly acceptsFewReplicas?: boolean;
+      /** For hot key detection. */
+      readonly keysRead?: readonly Uint8Array[];
     }
   | {
       readonly kind: "refuse";
@@ -148,6 +153,8 @@ export type EvaluationContext = {
   readonly now: ShardTime;
   /** The shard's last sequence, which is the stamp of a plain set. */
   readonly last: Sequence;
+  /** The results that were too large for their records. */
+  readonly retained?: { find(identity: RequestIdentity, record: Sequence): Uint8Array | undefined };
 };
 
 export type ItemCopy = ValueOf<typeof itemCopy>;
@@ -279,6 +286,8 @@ export type ShardStore = {
 
   /** Call it after a {@link read} that is to be repeated: it does not count then. */
   uncount(namespace: NamespaceId, isHit: boolean): void;
+  /** Counts another lookup of a key that an atomic operation has already used. */
+  countAgain(id: NamespaceId, isHit: boolean): void;
 
   /** The tags of the present item; empty without one. */
   tagsOf(name: KeyName): readonly string[];

@@ -29,6 +29,7 @@ export type StepItem = {
   readonly version: Sequence;
   /** Shard time; 0 = never. */
   readonly expiresAt: ShardTime;
+  readonly tags: readonly string[];
   /** Memory that it is charged for; 0 = this step wrote it. */
   readonly bytes: number;
   /** How often it was recently requested, 0 to 15. */
@@ -140,8 +141,15 @@ export type StepItems = PlainItems & {
   allowManyKeys(): void;
   /** Lets the step exceed a full namespace's limit by a margin, since it helps to empty it. */
   allowOverLimit(): void;
-  /** Holds the answer back until all in-sync copies have everything that came before the step. */
+  /**
+   * Delays the response until the current in-sync replicas, however few, have the step and all
+   * before it.
+   */
   awaitCopies(): void;
+  /** While it is on, the first `get` of each key counts as a hit or miss. */
+  countLookups(isOn: boolean): void;
+  /** Takes back the counts since it was last turned on, for a read that will run again. */
+  uncountCommand?(): void;
   /** Whether it runs again after a wait. */
   readonly hasWaited: boolean;
 };
@@ -151,3 +159,6 @@ export type StepItems = PlainItems & {
  * effect. It must end soon, since its shard's node does nothing else meanwhile.
  */
 export type StepProgram = (call: StepPayload, items: StepItems) => Uint8Array;
+
+/** What a Redis command counts as in request metrics, however it runs. */
+export type OperationLabel = "get" | "set" | "increment" | "delete" | "step";

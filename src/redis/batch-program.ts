@@ -6,25 +6,25 @@ import { isError, type Reply } from "../resp/reply.js";
 import { malformed } from "./commands/command.js";
 import { itemCommand } from "./commands/item-commands.js";
 import type { StepWorld } from "./executor.js";
+import { invoke } from "./invoke.js";
 import type { Args } from "./types/args.js";
 import { Items } from "./types/items.js";
 
 /** Elements that a command may process. A peer's batch runs many commands in one turn. */
-const slice = 256;
+export const batchSlice = 256;
 
 /** The returned function gives undefined for a command that needs a step. */
 export function createBatchProgram(
   clock: Pick<StepWorld["clock"], "wall">,
   random: StepWorld["random"],
 ): (words: Args, view: StepItems) => Reply | undefined {
-  const options = { random, slice };
+  const options = { random, slice: batchSlice };
   return (words, view) => {
     const command = itemCommand(words[0]);
     if (command === undefined || malformed(command, words) !== undefined) return undefined;
     const items = new Items(view, clock.wall(), options);
     try {
-      items.work.charge(words.length / 2);
-      const reply = command.run(items, words);
+      const reply = invoke(items, command, words);
       return isError(reply) ? undefined : reply;
     } catch {
       return undefined;

@@ -1,5 +1,5 @@
-// Executes atomic operations (steps) on a shard's primary. Commands from pipelines, transactions,
-// scripts and other nodes all run through {@link Step.run}. Hot path: bench:mix.
+// Executes atomic operations (steps) on a shard's primary: commands, pipelines, transactions and
+// scripts. Hot path: bench:mix.
 
 import { emptyBytes } from "../base/bytes.js";
 import type { Random } from "../base/random.js";
@@ -13,6 +13,7 @@ import { encodeReplies, type RespVersion } from "../resp/reply-writer.js";
 import { keysOf, malformed } from "./commands/command.js";
 import { itemCommand } from "./commands/item-commands.js";
 import { runsWhenFull } from "./commands/when-full.js";
+import { invoke } from "./invoke.js";
 import { eventsOf, type KeyEvent } from "./key-events.js";
 import { KeyGuesses } from "./key-guesses.js";
 import { backgroundScriptMs, ScriptBudget, type ScriptClock } from "./lua/budget.js";
@@ -28,7 +29,7 @@ import {
   unknownInScript,
 } from "./step-scripts.js";
 import { LocalCall, PreparedCall, type StepCall, type StepResult } from "./steps.js";
-import { type Args, CommandError, integerOf, textOf } from "./types/args.js";
+import { type Args, integerOf, textOf } from "./types/args.js";
 import { Items } from "./types/items.js";
 
 /** The addressees of a message: subscribers of its channel who may read its namespace. */
@@ -93,6 +94,7 @@ class Step implements ScriptHost {
     this.hasShardedMessages = prepared.isOrdered;
     const { tag = emptyBytes } = call;
     if (tag.length > 0) view.allowManyKeys();
+    view.countLookups(false);
     this.slice = view.mayDefer && world.thread !== "background" ? world.thread?.slice : undefined;
     this.#world = world;
     this.#call = call;
@@ -106,6 +108,11 @@ class Step implements ScriptHost {
 
   get version(): RespVersion {
     return this.#call.version;
+  }
+
+  /** A key of its slot. */
+  get key(): Uint8Array {
+    return this.#view.key;
   }
 
   get refusal(): Refusal {
@@ -163,19 +170,12 @@ class Step implements ScriptHost {
     const wrong = malformed(command, words);
     if (wrong !== undefined) return errorReply(wrong);
     const { items } = this;
-    items.work.charge(words.length / 2);
     if (items.takesHints) this.#expect(keysOf(command, words));
     if (command.writes === true && this.#script !== "written") {
       this.#needsRoom ||= !runsWhenFull.has(command.name);
       if (this.#script === "unwritten") this.#script = "written";
     }
-    let reply: Reply;
-    try {
-      reply = command.run(items, words);
-    } catch (error) {
-      if (!(error instanceof CommandError)) throw error;
-      reply = errorReply(error.message);
-    }
+    const reply = invoke(items, command, words);
     this.#guesses?.note(reply);
     const isTracked = this.#call.isKept && command.writes !== true;
     const changed = items.ran(isTracked ? keysOf(command, words) : undefined);
@@ -279,7 +279,7 @@ function runMixed(
     if (script === undefined) return step.run(one);
     const keys = rest.splice(0, integerOf(count));
     const isRead = textOf(name).toLowerCase() === "evalsha_ro";
-    const home = keys[0] ?? emptyBytes;
+    const home = keys[0] ?? step.key;
     return step.runScript({ ...script, keys, args: rest, isRead, home }, at);
   });
 }

@@ -30,7 +30,14 @@ const replyBytesMax = limits.stepResultBytesMax - 512;
 /** Bytes that the result takes for a reply's length. */
 const lengthBytes = 2;
 
-/** Whether a command may be one of several in such a step. */
+/** The same for a step that only reads, whose result is not logged. */
+const readBytesMax = 1024 * 1024;
+/** A collection with more elements is read alone, in parts. */
+const readElementsMax = 1000;
+
+type PipelineStep = { readonly items: Items; readonly version: RespVersion };
+
+/** Whether a command may be one of several in a step that writes. */
 export function mayShareStep(command: ItemCommand, words: Args): boolean {
   if (command.writes !== true) return command.isLong !== true && command.waitMs === undefined;
   if (!shortWrites.has(command.name)) return false;
@@ -38,9 +45,43 @@ export function mayShareStep(command: ItemCommand, words: Args): boolean {
   return !isSet || !words.slice(3).some((word) => upper(word) === "GET");
 }
 
-/** Runs the first command, and as many as may follow it. Returns their replies. */
+/** Returns the replies of the commands that have run. None = the first must run alone. */
 export function runPipeline(
-  { items, version }: { readonly items: Items; readonly version: RespVersion },
+  step: PipelineStep,
+  commands: readonly Args[],
+  run: (args: Args) => Reply,
+): Reply[] {
+  const isRead = commands.every(([name]) => itemCommand(name)?.writes !== true);
+  return (isRead ? runReads : runWrites)(step, commands, run);
+}
+
+function runReads(
+  { items, version }: PipelineStep,
+  commands: readonly Args[],
+  run: (args: Args) => Reply,
+): Reply[] {
+  const replies: Reply[] = [];
+  const sliceLeftMin = items.work.sliceLeft / 2;
+  let length = 0;
+  for (const args of commands) {
+    const window = { from: 0, most: readElementsMax, total: 0, count: 0 };
+    items.window = itemCommand(args[0])?.isLong === true ? window : undefined;
+    const reply = run(args);
+    if (window.count < window.total) {
+      items.uncountCommand();
+      break;
+    }
+    const bytes = encodeReplies([reply], version)[0] ?? emptyBytes;
+    replies.push({ kind: "encoded", bytes });
+    length += bytes.length;
+    items.work.charge(window.count);
+    if (length > readBytesMax || items.work.sliceLeft < sliceLeftMin) break;
+  }
+  return replies;
+}
+
+function runWrites(
+  { items, version }: PipelineStep,
   commands: readonly Args[],
   run: (words: Args) => Reply,
 ): Reply[] {
@@ -62,7 +103,10 @@ export function runPipeline(
     const reply = encodeReplies([run(words)], version)[0] ?? emptyBytes;
     bytes += reply.length + lengthBytes;
     // A read has changed nothing, so it can run again.
-    if (bytes > replyBytesMax && !isWrite && replies.length > 0) break;
+    if (bytes > replyBytesMax && !isWrite && replies.length > 0) {
+      items.uncountCommand();
+      break;
+    }
     replies.push({ kind: "encoded", bytes: reply });
     if (bytes > replyBytesMax) break;
     for (const [at, was] of before.entries()) {

@@ -94,6 +94,14 @@ export class PrefixedItems implements StepItems {
     this.#items.awaitCopies();
   }
 
+  countLookups(isOn: boolean): void {
+    this.#items.countLookups(isOn);
+  }
+
+  uncountCommand(): void {
+    this.#items.uncountCommand?.();
+  }
+
   #stored(key: Uint8Array): Uint8Array {
     if (key === this.#lastKey) return this.#lastStored;
     const stored = pooledBytes(this.#tag.length + key.length);

@@ -1,6 +1,6 @@
 // Redis replies as plain data. The reply writer encodes them in the client's protocol version.
 
-import { utf8 } from "../base/bytes.js";
+import { emptyBytes, utf8 } from "../base/bytes.js";
 
 /** An error. Its text begins with a word in capitals, by which clients tell errors apart. */
 export type ErrorReply = { readonly kind: "error"; readonly text: string };
@@ -48,4 +48,10 @@ export function errorReply(text: string): ErrorReply {
 
 export function isError(reply: Reply): reply is ErrorReply {
   return typeof reply === "object" && reply !== null && "kind" in reply && reply.kind === "error";
+}
+
+/** The bytes of a reply that a primary has encoded; empty = it is another kind. */
+export function encodedBytes(reply: Reply): Uint8Array {
+  const isEncoded = typeof reply === "object" && reply !== null && "kind" in reply;
+  return isEncoded && reply.kind === "encoded" ? reply.bytes : emptyBytes;
 }

@@ -258,7 +258,7 @@ export class FakeStore {
         const item = this.#live(name);
         if (item === undefined) return undefined;
         const { value, version } = item;
-        const rest = { expiresAt: 0 as ShardTime, bytes: 0, frequency: 0 };
+        const rest = { expiresAt: 0 as ShardTime, bytes: 0, frequency: 0, tags: [] };
         return { value, version: version as Sequence, ...rest };
       },
       set: (_key, value, { ttl }) => {

@@ -8,7 +8,7 @@ import { type NamespaceRecord, readModeOf } from "../control/state/control-state
 import type { ShardFastPath } from "../driver/shard/fast-path.js";
 import type { ShardTable } from "../driver/shard/shard-table.js";
 import type { ErrorCode } from "../model/cache-error.js";
-import { type DataRequest, isRead } from "../model/data-request.js";
+import { type DataRequest, isRead, labelOf } from "../model/data-request.js";
 import type { MapVersion, NamespaceId, Slot } from "../model/ids.js";
 import { limits } from "../model/limits.js";
 import type { ReadMode } from "../model/namespace-config.js";
@@ -187,7 +187,7 @@ export class FastPath {
     const call = new DirectCall(now, deadline, after(now, limits.longDeadlineMs));
     if (!call.start(node, request, 0)) return undefined;
     if (call.reply !== undefined)
-      this.#meterOf(route, request.kind).add(node.clock.now() - now, undefined);
+      this.#meterOf(route, labelOf(request)).add(node.clock.now() - now, undefined);
     return call;
   }
 

@@ -6,19 +6,21 @@ import { counter, message, struct, text } from "../base/shape.js";
 import { after, type Instant } from "../base/time.js";
 import type { Executed, Respond } from "../driver/shard/shard-call.js";
 import { type DataRequest, waitMsOf } from "../model/data-request.js";
-import type { ClientId, ShardId } from "../model/ids.js";
+import type { ClientId, NodeId, ShardId } from "../model/ids.js";
 import type { DataNode } from "./data-node.js";
 import { DirectCall } from "./direct-call.js";
 import { type ForwardAnswer, type ForwardFormat, forwardFormats } from "./forward.js";
 import type { ExecuteOptions, Forward } from "./request-context.js";
 import { shardRecordOf } from "./request-errors.js";
-
-const endWaitMs = 1000;
+import { WaitingPeers } from "./waiting-peers.js";
 
 /** Names a step that waits at a shard's primary. */
 const endedWait = message(
   struct({ shard: counter<ShardId>(), clientId: text<ClientId>(), requestSeq: counter() }),
 );
+
+/** Ending it has no effect, and nodes of all versions with blocking commands respond. */
+const noWait = endedWait.encode({ shard: 0 as ShardId, clientId: "" as ClientId, requestSeq: 0 });
 
 type Router = {
   execute(request: DataRequest, options: ExecuteOptions, respond: Respond): void;
@@ -30,10 +32,12 @@ type Router = {
 export class PeerRequests {
   readonly #node: DataNode;
   readonly #router: Router;
+  readonly #waiting: WaitingPeers;
 
   constructor(node: DataNode, router: Router) {
     this.#node = node;
     this.#router = router;
+    this.#waiting = new WaitingPeers(node, (to, answered) => endWait(node, to, noWait, answered));
     for (const format of forwardFormats) this.#serve(format);
     this.#serveEnds();
   }
@@ -44,11 +48,19 @@ export class PeerRequests {
       const forward = question.decode(call.payload);
       const deadline = after(node.clock.now(), call.remaining);
       const { epoch, trace } = forward;
-      const process = waitMsOf(forward.request) > 0 ? node.processOf(call.from) : undefined;
+      const isBlocking = waitMsOf(forward.request) > 0;
+      const process = isBlocking ? node.processOf(call.from) : undefined;
+      const mayConsume = isBlocking && forward.request.kind === "step" && !forward.request.isRead;
+      const wait = mayConsume ? this.#waiting.begin(call.from) : undefined;
       // What a process waits for would be lost once it has ended.
-      const isWanted = () => process === undefined || node.processOf(call.from) === process;
+      const isWanted = (): boolean => {
+        // ⚑ silent-node-takes-nothing
+        if (wait?.isSilent() === true) return false;
+        return process === undefined || node.processOf(call.from) === process;
+      };
       const options = { deadline, mayForward: false, epoch, trace, isWanted };
       this.#router.execute(forward.request, options, (executed) => {
+        wait?.end();
         // The forwarder has given up.
         if (node.clock.now() >= deadline) this.#router.abandon(forward.request, executed);
         call.reply(answer.encodePooled(this.#answerOf(forward.request, executed)));
@@ -94,14 +106,13 @@ export class PeerRequests {
 export function endForwardedWait(node: DataNode, { ongoing, shard, to }: Forward): void {
   const { request, done } = ongoing;
   if (done || request.kind !== "step" || request.identity === undefined) return;
-  const payload = endedWait.encode({ shard, ...request.identity });
-  const deadline = after(node.clock.now(), endWaitMs);
-  const question = {
-    to,
-    method: "end-wait",
-    payload,
-    deadline,
-    decode: () => undefined,
-  } as const;
-  node.calls.call(question, () => undefined);
+  endWait(node, to, endedWait.encode({ shard, ...request.identity }));
+}
+
+function endWait(node: DataNode, to: NodeId, payload: Uint8Array, answered?: () => void): void {
+  const deadline = after(node.clock.now(), node.state.settings.leaseMs);
+  const call = { to, method: "end-wait", payload, deadline, decode: () => undefined } as const;
+  node.calls.call(call, ({ kind }) => {
+    if (kind === "answered") answered?.();
+  });
 }

@@ -9,6 +9,7 @@ import { type ControlState, initialControlState } from "../../src/control/state/
 import { HotKeys } from "../../src/driver/hot-keys/hot-keys.js";
 import { type JournalSurroundings, ShardJournal } from "../../src/driver/journal/shard-journal.js";
 import { LongSteps } from "../../src/driver/shard/long-steps.js";
+import { RetainedResults } from "../../src/driver/shard/retained-results.js";
 import { RoomWaits } from "../../src/driver/shard/room-waits.js";
 import type { Executed } from "../../src/driver/shard/shard-call.js";
 import { ShardDriver, type ShardDriverOptions } from "../../src/driver/shard/shard-driver.js";
@@ -101,6 +102,7 @@ export function loneDriver(parts: Partial<ShardDriverOptions>): ShardDriver {
     metrics: { count: () => undefined, gauge: () => undefined },
     trims: { left: 2000 },
     throttles: new WriteThrottles(),
+    retained: new RetainedResults(),
     roomWaits: new RoomWaits(),
     longSteps: new LongSteps({
       logMemory: new LogMemory(),

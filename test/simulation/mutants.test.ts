@@ -1,4 +1,5 @@
 // The mutation gate itself: a few mutants of it, and what it says of mutants that prove nothing.
+
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
@@ -9,6 +10,7 @@ import { MarkedSource, root } from "../../jepsen-like/mutants/marked-source.js";
 import { type Mutant, swarm } from "../../jepsen-like/mutants/mutant.js";
 import { isClean, runMutants } from "../../jepsen-like/mutants/run-mutants.js";
 import { directedScenarios } from "../../jepsen-like/scenarios/directed/all.js";
+import { redisClientScenarios } from "../../jepsen-like/scenarios/redis-clients/faults.js";
 
 function mutantOf(name: string): Mutant {
   const match = catalogue.find((mutant) => mutant.name === name);
@@ -39,7 +41,10 @@ describe("catalogue", () => {
   });
 
   it("tries every mutant by a directed scenario first, and by none that is not there", () => {
-    const scenarioNames = new Set([swarm, ...directedScenarios.map(({ name }) => name)]);
+    const scenarioNames = new Set([
+      swarm,
+      ...[...directedScenarios, ...redisClientScenarios].map(({ name }) => name),
+    ]);
     for (const mutant of catalogue) {
       if ("test" in mutant) continue;
       const { name, scenarios, seedsMax } = mutant;

@@ -21,22 +21,24 @@ it("finds two primaries when clock rates differ by more than the bound", () => {
   expect(failure?.by).toBe("I7");
 });
 
-it("finds with the split-brain probe two primaries beyond the bound, and none within it", () => {
+it("finds with the split-brain probe two primaries beyond the bound, and none within it", async () => {
   const beyond = [1, 2, 3].map((seed) => runDirected(splitBrainBeyondBound, seed).failure?.by);
   expect(beyond).toContain("I7");
-  for (const seed of [1, 2, 3]) expect(runScenario("split-brain", seed).failure).toBeUndefined();
+  for (const seed of [1, 2, 3])
+    expect((await runScenario("split-brain", seed)).failure).toBeUndefined();
 });
 
-it("shows what is lost by contract: asynchronous writes, and all in-sync copies at once", () => {
+it("shows what is lost by contract: asynchronous writes, and all in-sync copies at once", async () => {
   for (const name of ["async-loss", "all-copies-lost", "last-in-sync-lost"]) {
-    for (const seed of [1, 2]) expect(runScenario(name, seed).failure, name).toBeUndefined();
+    for (const seed of [1, 2])
+      expect((await runScenario(name, seed)).failure, name).toBeUndefined();
   }
 });
 
-it("finds a reply under an older config than the effective one", () => {
-  expect(runScenario("effective-too-soon", 1).failure).toBeUndefined();
+it("finds a reply under an older config than the effective one", async () => {
+  expect((await runScenario("effective-too-soon", 1)).failure).toBeUndefined();
   vi.spyOn(ShardDriver.prototype, "configsLoggedTo", "get").mockReturnValue(10 ** 9);
-  expect(runScenario("effective-too-soon", 1).failure?.by).toBe("I17");
+  expect((await runScenario("effective-too-soon", 1)).failure?.by).toBe("I17");
 });
 
 it("finds a primary that serves without a lease", () => {
@@ -44,10 +46,10 @@ it("finds a primary that serves without a lease", () => {
   expect(firstFailure(1, 20, { only: families.partition })?.by).toBe("I7");
 });
 
-it("finds a new primary that does not wait for the lease of one that was replaced", () => {
-  expect(runScenario("lease-copied-machine", 1).failure).toBeUndefined();
+it("finds a new primary that does not wait for the lease of one that was replaced", async () => {
+  expect((await runScenario("lease-copied-machine", 1)).failure).toBeUndefined();
   vi.spyOn(TakeoverWaits.prototype, "isOver").mockReturnValue(true);
-  expect(runScenario("lease-copied-machine", 1).failure?.by).toBe("I7");
+  expect((await runScenario("lease-copied-machine", 1)).failure?.by).toBe("I7");
 });
 
 it("finds an acknowledgement that did not wait for the in-sync copies", () => {

@@ -109,11 +109,3 @@ export const directedScenarios: readonly Directed[] = [
   ...originScenarios,
   ...writeBehindScenarios,
 ];
-
-/** @throws {Error} when there is no such scenario */
-export function directedOf(name: string): Directed {
-  const directed = directedScenarios.find((one) => one.name === name);
-  if (directed !== undefined) return directed;
-  const names = directedScenarios.map((one) => one.name).join(", ");
-  throw new Error(`there is no directed scenario "${name}"; there are: ${names}`);
-}

@@ -77,7 +77,7 @@ export function runDirected(
   return stage.report(failure);
 }
 
-function describe(error: unknown): SeedReport["failure"] {
+export function describe(error: unknown): SeedReport["failure"] {
   if (error instanceof Violation) return { by: error.invariant, message: error.message };
   if (error instanceof NotReached) return { by: "stage", message: error.message };
   if (!(error instanceof Error)) return { by: "error", message: String(error) };

@@ -231,7 +231,10 @@ const replyLost: Directed = {
     const begun = stage.now;
     const lost = stage.drop({ from: primary, to: proxy, kind: "answer" });
     const replies = start(stage, proxy, [step(`INCR ${key}; GET ${other}`)]);
-    stage.runFor(500);
+    stage.runFor(100);
+    // Only the node that ran the write has its result.
+    stage.handOver(shard, proxy);
+    stage.runFor(400);
     lost.release();
     const seen = `${replies()} ${run(stage, primary, `GET ${key}`)}`;
     stage.demand(seen === "INDETERMINATE 1", "I16", `a retried write gave ${seen}`);

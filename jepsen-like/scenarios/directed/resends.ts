@@ -117,7 +117,7 @@ const lost = (kind: Fault["kind"]): Directed => ({
   name: `forward-${kind}-lost`,
   rule: "§C1 a lost call or reply is reported, and the request is resent with its identity",
   script(stage) {
-    const jobBytes = kind === "call" ? large : 10;
+    const jobBytes = large;
     for (const path of paths) popDuring(stage, path, { action: "drop", kind, ms: 200, jobBytes });
   },
 });
@@ -138,7 +138,7 @@ const blockingPop = (key: string): DataRequest => ({ ...step(`BLPOP ${key} 0`), 
 
 const replyHeld: Directed = {
   name: "forward-resent-while-replicating",
-  rule: "§16 a retry fails only after the reply that it cannot replay has left",
+  rule: "§16 a retry gets a large result that is still waiting for replicas",
   script(stage) {
     const { shard, primary } = castOf(stage);
     const [key] = pairIn(stage, shard);
@@ -178,7 +178,27 @@ const stillBlocked: Directed = {
   },
 };
 
+const silentNode: Directed = {
+  name: "blocked-on-silent-node",
+  rule: "§16 a blocked pop consumes nothing once its node has been silent for a lease",
+  script(stage) {
+    stage.runFor(15_000);
+    const { shard, primary } = castOf(stage);
+    const [key] = pairIn(stage, shard);
+    const [proxy = primary] = stage.others(primary, stage.leader());
+    const popped = start(stage, proxy, [blockingPop(key)]);
+    stage.runFor(100);
+    stage.pause(proxy);
+    stage.runFor(1.5 * stage.fullLeaseMs);
+    run(stage, primary, `RPUSH ${key} job`);
+    stage.demand(run(stage, primary, `LLEN ${key}`) === "1", "I16", "a silent node took the job");
+    stage.resume(proxy);
+    stage.demand(popped().includes("job"), "I22", "the returned node did not get the job");
+  },
+};
+
 export const resendScenarios: readonly Directed[] = [
+  silentNode,
   slow,
   slowOlderPeer,
   slowAcrossHandover,

@@ -140,6 +140,8 @@ const lastWordsMs = 5;
 export class SimNode {
   /** How long its long operations take; undefined = a random short time. */
   longStepMs: number | undefined;
+  /** Adds listeners to a new process. */
+  onStart: ((running: RunningNode) => void) | undefined;
   readonly id: NodeId;
   /** The store with which this machine began; a new cluster knows the machine by it. */
   readonly storeId: StoreId;
@@ -263,6 +265,7 @@ export class SimNode {
         served,
       };
       begun(running);
+      this.onStart?.(running);
       driver.start();
     });
   }

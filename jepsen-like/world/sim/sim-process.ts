@@ -61,6 +61,8 @@ export class SimProcess {
   #awakeSince: number;
   /** Set by the network, which closes its connections. */
   onExit: (() => void) | undefined;
+  /** Set if promises continue its work after a piece has ended; see async-runtime.ts. */
+  onEnter: (() => void) | undefined;
 
   constructor(options: {
     readonly scheduler: Scheduler;
@@ -117,7 +119,10 @@ export class SimProcess {
   soon(work: () => void): void {
     if (!this.#alive) return;
     this.#soon.push(work);
-    if (!this.#running) this.run("signal", () => undefined);
+    if (this.#running) return;
+    const wake = (): void => this.run("signal", () => undefined);
+    if (this.onEnter === undefined) wake();
+    else this.#scheduler.after(0, wake);
   }
 
   /** Stops the process between two pieces of work; pauses nest. */
@@ -197,6 +202,7 @@ export class SimProcess {
     this.#running = true;
     this.#stoodStill = false;
     try {
+      this.onEnter?.();
       this.#observer.began(reason);
       work();
       for (let turns = 0; this.#soon.length > 0; turns++) {

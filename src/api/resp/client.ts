@@ -30,13 +30,19 @@ export type Transaction = {
   /** The database that is selected after the queued commands. */
   selected: Database;
   failed: boolean;
+  /** The size of the queued requests. */
+  bytes: number;
 };
 
 /** A command of a transaction, with the database that is selected when it runs. */
 export type Queued = Database & { readonly command: Command; readonly words: Args };
 
 /** A key that the client watches, in the namespace that it had opened. */
-export type WatchedKey = Watched & { readonly namespace: string };
+export type WatchedKey = Watched & {
+  readonly namespace: string;
+  /** The error of its WATCH, which then protects nothing. */
+  readonly failure?: string;
+};
 
 /** The parts that all clients of a node share. */
 export type Services = {
@@ -165,9 +171,9 @@ export function clientCommands(
 }
 
 /** Bytes of names, channels, keys and queued commands that a client wants its node to remember. */
-export function keptBytes(client: Client, queuedBytes: number): number {
+export function keptBytes(client: Client): number {
   const { name, library, transaction, watched } = client;
   const names = name.length + library.name.length + library.version.length;
   const keys = watched.reduce((sum, { key }) => sum + key.length, 0);
-  return names + (transaction === undefined ? 0 : queuedBytes) + keys + client.followedBytes;
+  return names + (transaction?.bytes ?? 0) + keys + client.followedBytes;
 }

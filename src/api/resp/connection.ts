@@ -10,7 +10,7 @@ import type { Logger } from "../../ports/logger.js";
 import type { ItemCommand } from "../../redis/commands/command.js";
 import type { CommandIndex } from "../../redis/commands/command-index.js";
 import type { Args } from "../../redis/types/args.js";
-import { type ErrorReply, errorReply, ok, queued, type Reply } from "../../resp/reply.js";
+import { type ErrorReply, errorReply, ok, type Reply } from "../../resp/reply.js";
 import type { ReplyWriter, RespVersion } from "../../resp/reply-writer.js";
 import { ProtocolError, RequestParser } from "../../resp/request-parser.js";
 import { ReadYourWrites } from "../../service/read-your-writes.js";
@@ -32,16 +32,18 @@ import {
 } from "./client.js";
 import type { ClientMemory, Holder } from "./client-memory.js";
 import { isVisible } from "./client-visibility.js";
+import { CommandPipeline, type PipelineParts } from "./command-pipeline.js";
 import { type Call, callName } from "./command-stats.js";
 import { errorOf } from "./data.js";
-import { ItemRuns, type RunParts } from "./item-runs.js";
 import type { Viewer } from "./peers.js";
 import { denialOf, readsAnyDatabase } from "./permissions.js";
 import { type Followed, nothingFollowed } from "./push/pubsub.js";
 import type { Tracker } from "./push/tracking.js";
+import { applyCaching } from "./push/tracking.js";
 import { type Due, RepliesDue } from "./replies-due.js";
 import { mayQueue, ScriptPipeline } from "./script-pipeline.js";
-import { admitToTransaction } from "./transaction-check.js";
+import { enqueue } from "./transaction-check.js";
+import { noteFailedWatch } from "./transaction-watch.js";
 import { Waits } from "./waiting.js";
 import { callerOn, hasRoomForMore, takeLeave, type Visitor, type Wire } from "./wire.js";
 import { WrittenShards } from "./written-shards.js";
@@ -57,7 +59,7 @@ export type ConnectionOptions = {
 };
 
 /** The parts that all clients of a node share. */
-export type SharedParts = RunParts & {
+export type SharedParts = PipelineParts & {
   readonly quick: RespFastPath;
   readonly batch: CommandBatch;
   readonly guard: AccessGuard;
@@ -120,7 +122,7 @@ export class Connection implements Client, Holder {
   #followed: Followed | undefined;
   readonly #due = new RepliesDue(() => this.#wake());
   /** Made for the first command on items that has no quick answer. */
-  #runs: ItemRuns | undefined;
+  #pipeline: CommandPipeline | undefined;
   #scripts: ScriptPipeline | undefined;
   /** The request that is being begun, until it has a reply or a place for one. */
   #call: Call | undefined;
@@ -139,6 +141,8 @@ export class Connection implements Client, Holder {
   #isAwake = false;
   #isEnding = false;
   #hasEnded = false;
+  #isClosed = false;
+  #isAborted = false;
   #hasSentAll = false;
   /** Whether the client has said that it wants no reply to the present request. */
   #isSkipped = false;
@@ -146,8 +150,6 @@ export class Connection implements Client, Holder {
   #answering: Due | undefined;
   /** Bytes of what its commands made this node keep: see {@link keptBytes}. */
   #kept = 0;
-  /** Bytes of the commands that wait for EXEC. */
-  #queuedBytes = 0;
   /** The bytes that arrived while reading was stopped. */
   readonly #late: Uint8Array[] = [];
 
@@ -278,24 +280,33 @@ export class Connection implements Client, Holder {
     this.destroy();
   }
 
-  /** Ends the connection at once. */
+  /** Ends the connection at once, and drops the commands that have not started. */
   destroy(): void {
     this.#isEnding = true;
+    this.#isAborted = true;
+    if (this.#scripts !== undefined) this.#scripts.queue.isClosed = true;
     this.#socket.destroy();
+    this.#wake();
   }
 
-  /** The connection is gone. */
+  /** The socket has closed. As in Redis, the commands that were received still run. */
   closed(): void {
-    this.#isEnding = true;
-    this.#hasEnded = true;
-    this.#runs?.beginGathered();
-    this.waits.end("silence");
-    this.#due.clear();
-    this.#late.length = 0;
-    if (this.#scripts !== undefined) this.#scripts.queue.isClosed = true;
-    this.#runs?.goOn();
-    this.#scripts?.queue.resume();
-    this.#options.memory.note(this, 0);
+    this.#isClosed = true;
+    this.#hasSentAll = true;
+    this.#isFull = false;
+    this.#pipeline?.flushAll();
+    // ⚑ received-commands-run
+    const mayFinish = !this.#isVisitor;
+    if (!mayFinish) this.destroy();
+    this.#endIfDone();
+    this.#send();
+    if (this.#isEnding && (this.#isAborted || this.#due.length === 0)) return;
+    // Later ones could overwrite what the client sends after reconnecting.
+    setTimeout(() => this.destroy(), limits.defaultDeadlineMs).unref();
+    this.#wake();
+  }
+
+  #unsubscribe(): void {
     this.services.pubsub.leaveAll(this);
     if (this.tracker !== undefined) this.services.tracking.end(this.tracker);
   }
@@ -344,7 +355,7 @@ export class Connection implements Client, Holder {
       this.#answer(errorReply(`ERR Protocol error: ${error.message}`));
       this.#isEnding = true;
     }
-    this.#runs?.beginRemote();
+    this.#pipeline?.flush();
     if (this.#isStopped) this.#parser.own();
     else this.#parser.rest();
     if (this.#hasSentAll) this.#endIfDone();
@@ -456,39 +467,21 @@ export class Connection implements Client, Holder {
     this.lastCommand = callName(command, words);
     this.#call = { command, words, client: this, namespace, begunAt: performance.now() };
     if (queue !== undefined) {
-      this.#answer(this.#queue(queue, command, words));
+      this.#answer(enqueue(this, queue, { command, words }, parser.requestBytes));
+      this.#kept = keptBytes(this);
       return true;
     }
+    if (this.tracker !== undefined) applyCaching(this.tracker);
     const begun = isClients
       ? this.#serve(command, words)
       : command.waitMs === undefined
         ? this.#run(command, words)
         : this.#runWaiting(command, words);
     if (begun) this.#endCall(undefined);
+    const usesCaching = begun && command.name !== "client" && this.transaction === undefined;
+    if (usesCaching && this.tracker !== undefined) this.tracker.caching = undefined;
     this.#call = undefined;
     return begun;
-  }
-
-  /** Keeps a command for EXEC. Returns the reply. */
-  #queue(transaction: Transaction, command: Command, words: Args): Reply {
-    if (transaction.queued.length === 0) this.#queuedBytes = 0;
-    this.#queuedBytes += this.#parser.requestBytes;
-    const isTooMuch =
-      this.#queuedBytes > limits.respRequestBytesMax ||
-      transaction.queued.length >= limits.respQueuedCommandsMax;
-    if (isTooMuch) {
-      transaction.queued.length = 0;
-      transaction.failed = true;
-      return errorReply("ERR the transaction exceeds the size limit and will be discarded");
-    }
-    const rejection = admitToTransaction(this, transaction, command, words);
-    if (rejection !== undefined) return rejection;
-    // The words are views of what has arrived, which must not be kept whole for them.
-    const kept = transaction.failed ? [] : words.map((word) => word.slice());
-    const { database, namespace } = transaction.selected;
-    transaction.queued.push({ command, words: kept, database, namespace });
-    this.#kept = keptBytes(this, this.#queuedBytes);
-    return queued;
   }
 
   #refuse(command: Command | undefined, refusal: string): void {
@@ -501,13 +494,17 @@ export class Connection implements Client, Holder {
       return;
     }
     if (this.transaction !== undefined) this.transaction.failed = true;
+    else if (command?.name === "watch" && this.caller !== undefined) {
+      noteFailedWatch(this, this.#parser.words().slice(1), refusal);
+      this.#kept = keptBytes(this);
+    }
     this.#answer(errorReply(refusal));
   }
 
   /** Runs a command of this node. False = earlier requests have to end first. */
   #serve(command: Extract<Command, { serve: unknown }>, words: Args): boolean {
-    this.#runs?.beginGathered();
-    if (this.#runs?.holdsUp(command)) return false;
+    this.#pipeline?.flushAll();
+    if (this.#pipeline?.holdsUp(command, words)) return false;
     const isQueued = this.#isOrdered && mayQueue(this, command, words);
     if (isQueued) this.#scripts ??= new ScriptPipeline(() => this.#isFull);
     const scripts = isQueued ? this.#scripts : undefined;
@@ -523,10 +520,9 @@ export class Connection implements Client, Holder {
     if (this.lastCommand === "client|reply" && reply === ok) this.#isSkipped = false;
     // HELLO and RESET change how their own reply is written.
     this.#options.writer.version = this.version;
-    this.#kept = keptBytes(this, this.#queuedBytes);
+    this.#kept = keptBytes(this);
     if (!(reply instanceof Promise)) {
-      this.#tellOwn();
-      if (reply !== undefined) this.#answer(reply);
+      if (reply !== undefined) this.#complete(undefined, reply);
       return true;
     }
     if (scripts !== undefined) {
@@ -541,36 +537,33 @@ export class Connection implements Client, Holder {
     this.#isBlocked = this.#isOrdered;
     this.#await(reply, () => {
       this.#isBlocked = false;
-      this.#kept = keptBytes(this, this.#queuedBytes);
+      this.#kept = keptBytes(this);
     });
     return true;
   }
 
   /** Runs a command on items. False = earlier requests of its slots have to end first. */
   #run(command: ItemCommand, words: Args): boolean {
-    this.#runs ??= new ItemRuns(this, this.#options, {
+    this.#pipeline ??= new CommandPipeline(this, this.#options, {
       isOrdered: this.#isOrdered,
       logger: this.#options.logger,
       open: () => this.#open(),
-      answer: (reply) => this.#answer(reply),
       complete: (due, reply) => this.#complete(due, reply),
-      await: (reply, done, due) => this.#await(reply, done, due),
-      tellOwn: (due) => this.#tellOwn(due),
       // The oldest one always has room, since all later replies wait for it.
       hasRoomFor: (due) =>
         !this.#isFull && (this.#due.isFirst(due) || this.#due.bytes <= owedBytesMax),
-      isGone: () => this.#socket.destroyed,
-      destroy: () => this.#socket.destroy(),
+      isAborted: () => this.#isAborted,
+      destroy: () => this.destroy(),
       wake: () => this.#wake(),
       hasMore: () => !this.#parser.isEmpty,
     });
-    return this.#runs.run(command, words);
+    return this.#pipeline.run(command, words);
   }
 
   /** Runs a command that may wait. False = earlier requests have to end first. */
   #runWaiting(command: ItemCommand, words: Args): boolean {
-    this.#runs?.beginGathered();
-    if (this.#runs?.isBusy) return false;
+    this.#pipeline?.flushAll();
+    if (this.#pipeline?.isBusy) return false;
     let ms: number | undefined;
     try {
       ms = command.waitMs?.(words);
@@ -579,6 +572,11 @@ export class Connection implements Client, Holder {
       return true;
     }
     if (ms === undefined) return this.#run(command, words);
+    if (this.#isClosed) {
+      // Nobody would receive what it takes.
+      this.end();
+      return true;
+    }
     // What has arrived is not kept whole for it.
     const asked = { command, words: words.map((word) => word.slice()), ms };
     this.#isBlocked = true;
@@ -599,14 +597,14 @@ export class Connection implements Client, Holder {
   }
 
   /** Answers a request when its promise is settled. */
-  #await(reply: Promise<Reply>, done: () => void, due: Due = this.#open()): void {
+  #await(reply: Promise<Reply>, done: () => void): void {
+    const due = this.#open();
     const finish = (value: Reply): void => {
       try {
         done();
-        this.#tellOwn(due);
         this.#complete(due, value);
       } catch {
-        this.#socket.destroy();
+        this.destroy();
       }
     };
     reply.then(finish, (error) =>
@@ -636,7 +634,13 @@ export class Connection implements Client, Holder {
     this.#call = undefined;
   }
 
-  #complete(due: Due, reply: Reply): void {
+  /** @param due undefined = it is the current request */
+  #complete(due: Due | undefined, reply: Reply): void {
+    this.#tellOwn(due);
+    if (due === undefined) {
+      this.#answer(reply);
+      return;
+    }
     if (due.call !== undefined) this.services.stats.ended(due.call, reply);
     due.call = undefined;
     this.#due.complete(due, reply);
@@ -669,14 +673,15 @@ export class Connection implements Client, Holder {
   #send(): void {
     const { writer, memory } = this.#options;
     // A connection that is ending must not wait for its client to read.
-    const isWhole = this.#isVisitor || this.#isEnding;
-    this.#due.write(writer, isWhole ? "all" : this.#isFull ? "none" : "part");
-    writer.version = this.version;
+    const isWhole = this.isImporter || this.#isEnding;
     const socket = this.#socket;
-    if (socket.destroyed) {
+    if (socket.destroyed || this.#isClosed) {
       writer.cut(0);
-      return;
-    }
+      this.#due.discard();
+      this.#hasEnded = true;
+    } else this.#due.write(writer, isWhole ? "all" : this.#isFull ? "none" : "part");
+    writer.version = this.version;
+    if (this.#isClosed) this.#unsubscribe();
     this.#options.traffic.bytesOut += writer.length;
     if (writer.length > 0 && socket.writeNow !== undefined) writer.offer(socket as Required<Wire>);
     if (writer.length > 0) this.#isFull = !socket.write(writer.take());
@@ -686,8 +691,8 @@ export class Connection implements Client, Holder {
     }
     let held = this.#parser.heldBytes + this.#due.bytes + this.#socket.writableLength + this.#kept;
     for (const chunk of this.#late) held += chunk.length;
-    memory.note(this, held);
-    this.#runs?.goOn();
+    memory.note(this, this.#isAborted || (this.#isClosed && this.#isEnding) ? 0 : held);
+    this.#pipeline?.flush();
     this.#scripts?.queue.resume();
   }
 }

@@ -1,5 +1,5 @@
-// Routes Redis data commands: finds the slots of their keys, sends atomic operations (steps) to the
-// shards' primaries, and merges the replies when the keys span several slots.
+// Sends a Redis client's atomic operations (steps) to the shards' primaries, and passes on what they
+// report: invalidations, keyspace events, messages and log positions.
 
 import { emptyBytes } from "../../base/bytes.js";
 import { after } from "../../base/time.js";
@@ -24,14 +24,15 @@ import type { ReadMode } from "../../model/namespace-config.js";
 import { noSequence } from "../../model/sequence.js";
 import type { ShardMap } from "../../model/shard-map.js";
 import { slotOf } from "../../model/slot.js";
+import type { OperationLabel } from "../../model/step.js";
 import type { Clock } from "../../ports/clock.js";
 import { type Described, demand, type ItemCommand, keysOf } from "../../redis/commands/command.js";
 import { itemCommand } from "../../redis/commands/item-commands.js";
 import type { ScriptMessage } from "../../redis/step-scripts.js";
 import { LocalCall, type StepCall, type StepResult, type Watched } from "../../redis/steps.js";
 import { type Args, crossSlot, integerOf, textOf, withPrefix } from "../../redis/types/args.js";
-import { type ErrorReply, errorReply, type Reply } from "../../resp/reply.js";
-import { type RespVersion, tooLong } from "../../resp/reply-writer.js";
+import { type ErrorReply, encodedBytes, errorReply, type Reply } from "../../resp/reply.js";
+import type { RespVersion } from "../../resp/reply-writer.js";
 import type { CacheService } from "../../service/cache-service.js";
 import type { DirectCall } from "../../service/direct-call.js";
 import type { FastPath } from "../../service/fast-path.js";
@@ -48,15 +49,6 @@ import type { Published } from "./peers.js";
 import type { Notifications } from "./push/notifications.js";
 import { knowsOwnChanges, type Tracker, type Tracking } from "./push/tracking.js";
 import { relayStep } from "./relayed-steps.js";
-import { forSlots } from "./slot-rounds.js";
-import {
-  commandsOfShare,
-  encodedBytes,
-  hasValues,
-  joinShares,
-  type Share,
-  sharesOf,
-} from "./spread.js";
 
 /** The parts of a client that matter here. */
 export type DataClient = {
@@ -86,7 +78,7 @@ export type DataClient = {
 
 export type DataOptions = {
   readonly engine: UnusedDatabaseParts["engine"];
-  readonly tracking: Pick<Tracking, "keepsNext" | "sends">;
+  readonly tracking: Pick<Tracking, "sends">;
   readonly publish: (message: Published) => void;
   readonly notifications: Pick<Notifications, "announce">;
   readonly cache: Pick<CacheService, "execute">;
@@ -100,7 +92,7 @@ export type DataOptions = {
   readonly map: () => ShardMap;
   readonly clusterVersion: () => number;
   readonly facts: NamespaceFacts;
-  readonly direct: Pick<FastPath, "leads" | "start">;
+  readonly direct: Pick<FastPath, "leads" | "meter" | "start">;
   /** The cluster port of another node; see {@link Peers.addressOf}. */
   readonly addressOf: (node: NodeId) => string | undefined;
   /** Grows whenever a request here waits before it takes effect. */
@@ -119,15 +111,7 @@ export type StepTurn = {
   readonly caller: Caller;
 };
 
-/** Runs the share of a command that has one key, or else calls `fallback` to send it as a step. */
-export type RunOne = (
-  command: ItemCommand,
-  words: Args,
-  slot: Slot,
-  fallback: (command: ItemCommand, words: Args) => MaybeAsync<Reply>,
-) => MaybeAsync<Reply>;
-
-type RunOptions = { readonly turn?: StepTurn | undefined; readonly runOne?: RunOne };
+type RunOptions = { readonly turn?: StepTurn | undefined; readonly isTracked?: boolean };
 
 export type StepHow = {
   /** Absent = it does not wait. */
@@ -137,10 +121,12 @@ export type StepHow = {
   readonly work: StepCall["work"];
   readonly isRead: boolean;
   readonly watched?: readonly Watched[];
-  /** Whether the client keeps what it reads: {@link Data.keepsNext}. */
+  /** Whether the client keeps what it reads: {@link cachesReads}. */
   readonly keeps?: boolean;
   /** Whether copies may answer, in the client's read mode. */
   readonly isForCopies?: boolean;
+  /** The metric labels of commands that are separate requests. Default: it is one `step`. */
+  readonly operations?: readonly OperationLabel[];
   /** Takes over the messages of its scripts, by the position of each script in the step. */
   readonly defer?: (at: number, publish: () => void) => void;
 };
@@ -159,6 +145,8 @@ type SentStep = Pick<DataClient, "namespace" | "tracker"> & {
   readonly call: LocalCall;
   /** Whether the result lists the keys, for a client with a cache of its own. */
   readonly isKept: boolean;
+  /** Only for a step that several requests share. */
+  readonly sentAt: number | undefined;
   readonly answered: ReturnType<Tracking["sends"]> | undefined;
 };
 
@@ -199,52 +187,28 @@ export class Data {
     return address === undefined ? undefined : errorReply(`MOVED ${slotOf(key)} ${address}`);
   }
 
-  /** Whether the client keeps what its next command reads. Call it once for each command. */
-  keepsNext({ tracker }: DataClient): boolean {
-    return tracker !== undefined && this.options.tracking.keepsNext(tracker);
-  }
-
-  /** Runs one command, wherever its keys are. */
+  /** Runs one command whose keys are in one slot. */
   run(
     client: DataClient,
     command: ItemCommand,
     words: Args,
-    { turn, runOne }: RunOptions = {},
+    { turn, isTracked = cachesReads(client) }: RunOptions = {},
   ): MaybeAsync<Reply> {
+    const facts = this.options.facts.of(client.namespace);
     const keys = keysOf(command, words);
+    const key = keys[0] ?? emptyBytes;
+    if (turn !== undefined && new Set(keys.map(facts.slotOf)).size > 1)
+      return errorReply(crossSlot);
     const isRead = command.writes !== true;
     // Only primaries know who waits.
     const isForCopies = isRead && client.readMode !== "linearizable" && turn === undefined;
-    const keeps = isRead && this.keepsNext(client);
-    const how = { work: commandsOf([words]), isRead, keeps, isForCopies, turn };
-    if (keys.length > 1 || command.isLong === true) {
-      const reply = this.#runInParts(client, command, words, how, runOne);
-      if (reply !== undefined) return reply;
-    }
-    return andThen(this.step(client, keys[0] ?? emptyBytes, how), onlyReply);
-  }
-
-  /** Runs a command that may need several steps. undefined = it needs only one. */
-  #runInParts(
-    client: DataClient,
-    command: ItemCommand,
-    words: Args,
-    { isRead, keeps = false, isForCopies = false, turn }: StepHow,
-    runOne: RunOne | undefined,
-  ): MaybeAsync<Reply> | undefined {
-    const facts = this.options.facts.of(client.namespace);
-    const send: SendStep = (key, work) =>
-      this.step(client, key, { work, isRead, keeps, isForCopies, turn });
-    const keys = keysOf(command, words);
-    const shares = keys.length > 1 ? sharesOf(command, words, facts.slotOf) : [];
-    if (shares.length > 1) {
-      if (client.kind === "cluster" || command.spread === undefined) return errorReply(crossSlot);
-      this.checkArguments(client.namespace, command, words);
-      return spread(command, words, shares, send, runOne);
-    }
+    const keeps = isRead && isTracked;
+    const operations = [command.operation];
+    const send = (work: StepCall["work"]): MaybeAsync<StepAnswer> =>
+      this.step(client, key, { work, isRead, keeps, isForCopies, turn, operations });
     const isInParts = command.isLong === true && !isRelayed(client, facts);
-    if (!isInParts || facts.clusterVersion < partsSince) return undefined;
-    return readLong(words, (work) => send(keys[0] ?? emptyBytes, work));
+    if (isInParts && facts.clusterVersion >= partsSince) return readLong(words, send);
+    return andThen(send(commandsOf([words])), onlyReply);
   }
 
   /** Runs a step on the slot of a key. */
@@ -314,7 +278,7 @@ export class Data {
     }
     const isKept = keeps || (!isRead && tracker !== undefined && knowsOwnChanges(tracker));
     const { tag, longScriptMs: longMs, config } = facts;
-    const isAnnounced = !isRead && facts.isAnnounced;
+    const isAnnounced = !isRead && facts.emitsEvents();
     const elementsMax = config.maxStepElements;
     const { version } = client;
     const step = { version, watched, isKept, work, tag, elementsMax, isAnnounced, longMs };
@@ -324,8 +288,11 @@ export class Data {
     if (rejection !== undefined) return rejection;
     const { tracking } = this.options;
     const answered =
-      tracker && isKept ? tracking.sends(tracker, namespace, keeps ? readBy(work) : []) : undefined;
-    const sent = { client, namespace, tracker, how, call, isKept, answered };
+      tracker && isKept
+        ? tracking.sends(tracker, namespace, keeps ? readBy(work) : undefined)
+        : undefined;
+    const sentAt = (how.operations?.length ?? 0) > 1 ? this.options.clock.now() : undefined;
+    const sent = { client, namespace, tracker, how, call, isKept, answered, sentAt };
     const request = requestOf(client, key, how, call);
     const answer =
       how.repeats === undefined
@@ -348,10 +315,19 @@ export class Data {
     }
     const result = sent.call.resultOf(answer.result);
     for (const { length } of result.replies) sent.client.received?.(length);
+    this.#meterShared(sent, result.replies.length);
     const mayPush = sent.tracker !== undefined || result.messages.length + result.events.length > 0;
     if (!mayPush) return this.#conclude(sent, answer.fence, result);
     // Push messages must follow the reply, which needs its place in the client's queue first.
     return Promise.resolve().then(() => this.#conclude(sent, answer.fence, result));
+  }
+
+  /** The service has counted only the first of the requests that share a step. */
+  #meterShared({ how, namespace, sentAt }: SentStep, count: number): void {
+    if (sentAt === undefined) return;
+    const { clock, direct } = this.options;
+    const ms = clock.now() - sentAt;
+    for (const label of how.operations?.slice(1, count) ?? []) direct.meter(namespace, label, ms);
   }
 
   /** Passes on the invalidations, events and messages of a step, and returns its replies. */
@@ -518,7 +494,7 @@ function encodedReply(bytes: Uint8Array): Reply {
 function requestOf(
   client: DataClient,
   key: Uint8Array,
-  { isRead, turn, repeats, isForCopies }: StepHow,
+  { isRead, turn, repeats, isForCopies, operations }: StepHow,
   call: LocalCall,
 ): StepRequest {
   return {
@@ -526,6 +502,7 @@ function requestOf(
     namespace: client.namespace,
     key,
     call,
+    operation: operations?.[0],
     isRead,
     // An imported value that a failover loses would bring back the value from before it.
     writeConcern: client.isImporter ? "insync" : undefined,
@@ -537,44 +514,9 @@ function requestOf(
   };
 }
 
-type SendStep = (key: Uint8Array, work: StepCall["work"]) => MaybeAsync<StepAnswer>;
-
-/** Runs a command on keys of several slots: each slot is a step of its own. */
-function spread(
-  command: ItemCommand,
-  words: Args,
-  shares: readonly Share[],
-  send: SendStep,
-  runOne: RunOne | undefined,
-): MaybeAsync<Reply> {
-  let bytes = 0;
-  let excess: Rejection | undefined;
-  const bounded = (replies: readonly Reply[]): readonly Reply[] => {
-    for (const reply of replies) bytes += encodedBytes(reply).length;
-    if (bytes <= limits.respSpreadReplyBytesMax) return replies;
-    excess ??= errorOf(tooLong(limits.respSpreadReplyBytesMax));
-    return [excess];
-  };
-  const ofOne = (reply: Reply) => bounded([reply]);
-  const ofStep = (answer: StepAnswer) => bounded("kind" in answer ? [answer] : answer.replies);
-  const asStep = (_: ItemCommand, own: Args) =>
-    andThen(send(own[1] ?? emptyBytes, commandsOf([own])), onlyReply);
-  let sentBytes = 0;
-  const run = (share: Share): MaybeAsync<readonly Reply[]> => {
-    if (excess !== undefined) return [excess];
-    if (command.spread === "ok")
-      for (const at of share.indexes) sentBytes += words[at + 1]?.length ?? 0;
-    const commands = commandsOfShare(command, words, share);
-    return runOne !== undefined && share.indexes.length === 1
-      ? andThen(runOne(command, commands[0] ?? [], share.slot, asStep), ofOne)
-      : andThen(send(share.key, commandsOf(commands)), ofStep);
-  };
-  const answers = forSlots(
-    shares,
-    run,
-    hasValues(command) ? { bytes: () => bytes + sentBytes, isRead: !command.writes } : undefined,
-  );
-  return andThen(answers, (replies) => joinShares(command, shares, replies));
+/** Whether the client caches what its current command reads. */
+export function cachesReads({ tracker }: DataClient): boolean {
+  return tracker?.cachesReads === true;
 }
 
 /** The reply of a step that has one command or script. */

@@ -16,7 +16,6 @@ import {
 } from "../../model/namespace-config.js";
 import { parseNamespaceAssignments } from "../../model/namespace-schema.js";
 import type { Clock } from "../../ports/clock.js";
-import { announcesCommands } from "../../redis/key-events.js";
 import { CommandError, integerOf } from "../../redis/types/args.js";
 import type { AdminService } from "../../service/admin/admin-service.js";
 
@@ -95,11 +94,6 @@ export class Databases {
   configOf(namespace: string): NamespaceConfig {
     const { namespaces } = this.#options.node.state;
     return namespaces.get(namespace)?.config ?? this.#firstConfig(namespace);
-  }
-
-  /** Whether writes need a step, which tells the events of keyspace notifications. */
-  announcesCommands(namespace: string): boolean {
-    return announcesCommands(this.configOf(namespace).keyspaceEvents);
   }
 
   /** The database that a namespace is; undefined = it is none. */

@@ -7,11 +7,11 @@ import type { Executed } from "../../driver/shard/shard-call.js";
 import { CacheError } from "../../model/cache-error.js";
 import { bytesOf } from "../../redis/types/args.js";
 import { type CollectionKind, kindOf, type ValueKind } from "../../redis/types/collections.js";
+import { encodedBytes } from "../../resp/reply.js";
 import { type ParsedReply, parseReply, ServerError } from "../../resp/reply-parser.js";
 import type { ClientCache } from "../../service/client-cache.js";
 import type { OneSlots } from "../../service/one-slots.js";
 import { commandsOf, type Data } from "./data.js";
-import { encodedBytes } from "./spread.js";
 
 export type ItemQuery = {
   readonly namespace: string;

@@ -239,9 +239,14 @@ export class RedisListener {
       socket.end("-ERR max number of clients reached\r\n", () => socket.destroy());
       return;
     }
-    const id = ++this.#lastId;
-    const options = { id, kind, door, services: this.#services };
     const wire = this.#options.secured === undefined ? direct(socket, this.#deferred) : socket;
+    this.serve(wire, kind, door);
+  }
+
+  /** Serves a client that has connected to one of the ports. */
+  serve(wire: Wire, kind: Kind, address: string): void {
+    this.#open.add(kind);
+    const options = { id: ++this.#lastId, kind, door: address, services: this.#services };
     this.#keep(wire, new Connection(wire, options, this.#shared));
   }
 
@@ -313,7 +318,13 @@ export class RedisListener {
       cache,
       databases,
       imports,
-      facts: new NamespaceFacts({ state: () => node.state, databases, imports, slots }),
+      facts: new NamespaceFacts({
+        state: () => node.state,
+        databases,
+        imports,
+        slots,
+        hasEventSubscribers: () => pubsub.remote.hasEventSubscribers(),
+      }),
       direct: this.#options.plain,
       processName: `wait-${bootId}`,
       slots,

@@ -7,10 +7,9 @@ import { bytesEqual, concatBytes, fromUtf8, utf8 } from "../../base/bytes.js";
 import { limits } from "../../model/limits.js";
 import type { StepCall } from "../../redis/steps.js";
 import type { Args } from "../../redis/types/args.js";
-import { type ErrorReply, errorReply, type Reply } from "../../resp/reply.js";
+import { type ErrorReply, encodedBytes, errorReply, type Reply } from "../../resp/reply.js";
 import { askForLess } from "../../resp/reply-writer.js";
 import { andThen, type MaybeAsync } from "./maybe-async.js";
-import { encodedBytes } from "./spread.js";
 
 /** Elements in one part: a node returns them within a few milliseconds. */
 const partMax = 2000;

@@ -23,8 +23,8 @@ export type Facts = {
   readonly isImported: boolean;
   /** Whether it belongs to a database that has had no item, so that it does not exist yet. */
   readonly isUnused: boolean;
-  /** Whether its writes cause keyspace notifications. */
-  readonly isAnnounced: boolean;
+  /** Whether its writes cause keyspace notifications that somebody may receive. */
+  readonly emitsEvents: () => boolean;
   /** Whether replicas may serve its reads. */
   readonly isReadNearby: boolean;
   /** Milliseconds for its scripts if they cannot move to the background; 0 = the usual limits. */
@@ -36,7 +36,10 @@ export type NamespaceFactsOptions = {
   readonly databases: Pick<Databases, "configOf" | "isUnused">;
   readonly imports: Pick<ImportGate, "phaseOf" | "relays">;
   readonly slots: OneSlots;
+  readonly hasEventSubscribers: () => boolean;
 };
+
+const never = (): boolean => false;
 
 /** Milliseconds of the longest script: its request must still be answered in time. */
 const longScriptMsMax = limits.defaultDeadlineMs / 2;
@@ -69,7 +72,7 @@ export class NamespaceFacts {
   }
 
   #compute(name: string, { namespaces, clusterVersion, settings }: ControlState): Facts {
-    const { databases, imports, slots } = this.#options;
+    const { databases, imports, slots, hasEventSubscribers } = this.#options;
     const record = namespaces.get(name);
     const config = databases.configOf(name);
     const tag = slots.homeOf(name)?.tag;
@@ -85,7 +88,7 @@ export class NamespaceFacts {
       isRelayed: imports.relays(name),
       isImported: imports.phaseOf(name) !== undefined,
       isUnused: databases.isUnused(name),
-      isAnnounced: announcesCommands(config.keyspaceEvents),
+      emitsEvents: announcesCommands(config.keyspaceEvents) ? hasEventSubscribers : never,
       isReadNearby: record !== undefined && readModeOf(record) !== "linearizable",
       longScriptMs: tag === undefined ? 0 : longMs,
     };

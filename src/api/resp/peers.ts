@@ -120,6 +120,8 @@ const rowsVersion = 3;
 /** The cluster version from which on messages name their namespace, and questions their viewer. */
 const accessVersion = 4;
 
+const confirmedSubscriptionsSince = 5;
+
 export class Peers {
   readonly #options: PeersOptions;
   /** The cluster ports of other nodes, each with the process that told it. */
@@ -215,6 +217,7 @@ export class Peers {
     return {
       self,
       map,
+      confirmsSubscriptions: () => clusterVersion() >= confirmedSubscriptionsSince,
       reachable: () => (clusterVersion() < accessVersion ? [] : this.#others().filter(isConnected)),
       send: (to, update) =>
         new Promise((resolve) => {

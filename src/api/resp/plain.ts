@@ -5,22 +5,60 @@
 import { emptyBytes } from "../../base/bytes.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { DataReply, DataRequest, SetRequest, TtlChoice } from "../../model/data-request.js";
+import type { ItemCommand } from "../../redis/commands/command.js";
 import { setOptions } from "../../redis/commands/strings.js";
 import { type Args, bigintOf, wrongType } from "../../redis/types/args.js";
 import { kindOf } from "../../redis/types/collections.js";
 import { boundedTtl } from "../../redis/types/items.js";
 import { errorReply, ok, type Reply } from "../../resp/reply.js";
+import type { Client } from "./client.js";
 import { type DataClient, errorOf } from "./data.js";
+import { andThen, type MaybeAsync } from "./maybe-async.js";
+import type { Facts } from "./namespace-facts.js";
+import { knowsOwnChanges } from "./push/tracking.js";
 
 const always = { kind: "none" } as const;
 
-/** The native request that each of these commands usually becomes. */
-export const nativeKinds: ReadonlyMap<string, DataRequest["kind"]> = new Map([
-  ["get", "get"],
-  ["set", "set"],
-  ...["incr", "decr", "incrby", "decrby"].map((name) => [name, "increment"] as const),
-  ...["del", "unlink"].map((name) => [name, "delete"] as const),
-]);
+/** The cluster version that introduced steps. */
+const stepsSince = 2;
+
+/** Runs a command as a native request. undefined = it needs a step, and nothing has happened. */
+export function runNative(
+  client: Client,
+  command: ItemCommand,
+  args: Args,
+  facts: Facts,
+): MaybeAsync<Reply> | undefined {
+  const { tracker, namespace } = client;
+  const isWrite = command.writes === true;
+  if (command.operation === "step" || facts.isRelayed || client.isImporter) return undefined;
+  // Only a step reports what client-side caches and keyspace notifications need.
+  if (tracker !== undefined && (!isWrite || knowsOwnChanges(tracker))) return undefined;
+  if (isWrite && facts.emitsEvents()) return undefined;
+  // ⚑ redis-delete-is-a-step
+  if (command.operation === "delete" && !isNativeDelete(command, facts)) return undefined;
+  const request = plainRequest(command.name, args, client);
+  if (request === undefined) return undefined;
+  const { data } = client.services;
+  const key = args[1] ?? emptyBytes;
+  const isForCopies = request.kind === "get" && request.readMode !== "linearizable";
+  const moved = data.redirection(client, key, isForCopies);
+  if (moved !== undefined) return moved;
+  return andThen(data.ask(request, client.past), (answer) => {
+    const reply = plainReply(answer);
+    if (reply === undefined) return data.run(client, command, args);
+    if (!isWrite) return reply;
+    if ("fence" in answer) client.written.noteFence(namespace, answer.fence);
+    if (tracker?.isNoLoop === false) tracker.changed.push({ namespace, keys: [key] });
+    return reply;
+  });
+}
+
+/** A native delete has no identity and may be applied twice, so it is used only where no step is. */
+export function isNativeDelete({ operation }: ItemCommand, facts: Facts): boolean {
+  if (operation !== "delete") return false;
+  return facts.config.writePolicy !== "cache" || facts.clusterVersion < stepsSince;
+}
 
 function setRequest(
   namespace: string,
@@ -64,7 +102,7 @@ function increment(namespace: string, key: Uint8Array, by: bigint): DataRequest 
  * The plain request of a command; undefined = it needs a step.
  * @throws {CommandError} when the words are malformed
  */
-export function plainRequest(
+function plainRequest(
   name: string,
   words: Args,
   client: Pick<DataClient, "namespace" | "readMode">,
@@ -104,7 +142,7 @@ export function plainRequest(
 }
 
 /** The reply to a plain request; undefined = only a step can tell. */
-export function plainReply(reply: DataReply | CacheError): Reply | undefined {
+function plainReply(reply: DataReply | CacheError): Reply | undefined {
   if (reply instanceof CacheError) {
     // A large number, or no number at all.
     return reply.code === "NOT_AN_INTEGER" ? undefined : errorOf(reply);

@@ -2,9 +2,9 @@
 // that they hold.
 
 import type { Reply } from "../../resp/reply.js";
+import { encodedBytes } from "../../resp/reply.js";
 import type { ReplyWriter, RespVersion } from "../../resp/reply-writer.js";
 import type { Call } from "./command-stats.js";
-import { encodedBytes } from "./spread.js";
 
 /** A reply that is due. Without one, its request is still running. */
 export type Due = {
@@ -145,10 +145,12 @@ export class RepliesDue {
     return this.#all.find(({ reply }) => reply === undefined);
   }
 
-  clear(): void {
+  /** Drops what {@link write} would write. */
+  discard(): void {
+    const pending = this.#all.findIndex(({ reply }) => reply === undefined);
+    const ready = this.#all.splice(0, pending < 0 ? this.#all.length : pending);
+    for (const { bytes } of ready) this.#bytes -= bytes;
     this.#rest = undefined;
-    this.#all = [];
-    this.#bytes = 0;
   }
 }
 

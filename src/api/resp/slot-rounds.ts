@@ -5,7 +5,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { allOf, type MaybeAsync } from "./maybe-async.js";
 
 /** The most slots of a round. */
-export const slotsAtOnce = 256;
+const slotsAtOnce = 256;
 /** The size of values on other nodes is unknown until some have arrived. */
 const firstReadsMax = 64;
 const roundBytes = 2 * 1024 * 1024;

@@ -3,6 +3,7 @@
 
 import { emptyBytes, fromUtf8 } from "../../base/bytes.js";
 import type { Slot } from "../../model/ids.js";
+import { limits } from "../../model/limits.js";
 import {
   type Described,
   type ItemCommand,
@@ -10,7 +11,11 @@ import {
   type SlotOf,
 } from "../../redis/commands/command.js";
 import type { Args } from "../../redis/types/args.js";
-import { isError, ok, type Reply } from "../../resp/reply.js";
+import { encodedBytes, isError, ok, type Reply } from "../../resp/reply.js";
+import { tooLong } from "../../resp/reply-writer.js";
+import { errorOf } from "./data.js";
+import { andThen, type MaybeAsync } from "./maybe-async.js";
+import { forSlots } from "./slot-rounds.js";
 
 /** The part of a command that concerns one slot. */
 export type Share = {
@@ -34,56 +39,74 @@ export function sharesOf(command: Described, words: Args, slotOf: SlotOf): Share
   return [...shares.values()];
 }
 
-/** The commands that run in the slot of a share. */
-export function commandsOfShare(command: ItemCommand, words: Args, { indexes }: Share): Args[] {
-  const { keys, spread } = command;
+/** The command that runs in the slot of a share. */
+export function commandOfShare({ keys }: ItemCommand, words: Args, { indexes }: Share): Args {
   const step = keys !== undefined && "first" in keys ? keys.step : 1;
-  const name = words[0] ?? emptyBytes;
-  if (spread === "list") return indexes.map((at) => [name, words[at] ?? emptyBytes]);
-  const all = [name];
-  for (const at of indexes) all.push(...words.slice(at, at + step));
-  return [all];
+  const own = [words[0] ?? emptyBytes];
+  for (const at of indexes) for (let i = 0; i < step; i++) own.push(words[at + i] ?? emptyBytes);
+  return own;
 }
 
-/** Whether its request or reply has a value for each key, and so may be large. */
-export function hasValues({ spread }: ItemCommand): boolean {
-  return spread === "list" || spread === "ok";
+/** Runs a command's shares in rounds, in their order. @param run returns an encoded reply */
+export function runShares(
+  command: ItemCommand,
+  args: Args,
+  shares: readonly Share[],
+  run: (args: Args, slot: Slot) => MaybeAsync<Reply>,
+): MaybeAsync<Reply> {
+  let [received, sent] = [0, 0];
+  let excess: Reply | undefined;
+  const bounded = (reply: Reply): Reply => {
+    received += encodedBytes(reply).length;
+    if (received <= limits.respSpreadReplyBytesMax) return reply;
+    excess ??= errorOf(tooLong(limits.respSpreadReplyBytesMax));
+    return excess;
+  };
+  const runShare = (share: Share): MaybeAsync<Reply> => {
+    if (command.spread === "ok") for (const at of share.indexes) sent += args[at + 1]?.length ?? 0;
+    return excess ?? andThen(run(commandOfShare(command, args, share), share.slot), bounded);
+  };
+  const values = { bytes: () => received + sent, isRead: !command.writes };
+  const replies = forSlots(shares, runShare, command.spread === "sum" ? undefined : values);
+  return andThen(replies, (all) => joinShares(command, shares, all));
 }
 
 const minus = 0x2d;
-const listHead = "*1\r\n".length;
+const dollar = 0x24;
+const newline = 0x0a;
 
 /**
  * The reply of the whole command: the first error, if a share has one.
- * @param replies for each share, those of {@link commandsOfShare}
+ * @param replies for each share, that of {@link commandOfShare}
  */
 export function joinShares(
   { spread }: ItemCommand,
   shares: readonly Share[],
-  replies: readonly (readonly Reply[])[],
+  replies: readonly Reply[],
 ): Reply {
-  for (const ofShare of replies) {
-    for (const one of ofShare) if (isError(one) || encodedBytes(one)[0] === minus) return one;
-  }
+  for (const one of replies) if (isError(one) || encodedBytes(one)[0] === minus) return one;
   if (spread === "ok") return ok;
   if (spread === "sum") {
-    const counts = replies.map(([one = null]) => fromUtf8(encodedBytes(one).subarray(1, -2)));
+    const counts = replies.map((one) => fromUtf8(encodedBytes(one).subarray(1, -2)));
     return counts.reduce((sum, count) => sum + Number(count), 0);
   }
   // The keys of such a command are all its arguments, so a key's position is that of its reply.
   const items = new Array<Reply>(shares.reduce((sum, { indexes }) => sum + indexes.length, 0));
   shares.forEach(({ indexes }, at) => {
-    indexes.forEach((index, i) => {
-      // Each is a list of one item, behind its head.
-      const bytes = encodedBytes(replies[at]?.[i] ?? null).subarray(listHead);
-      items[index - 1] = { kind: "encoded", bytes };
-    });
+    const list = encodedBytes(replies[at] ?? null);
+    let start = list.indexOf(newline) + 1;
+    for (const index of indexes) {
+      const end = indexes.length === 1 ? list.length : endOfString(list, start);
+      items[index - 1] = { kind: "encoded", bytes: list.subarray(start, end) };
+      start = end;
+    }
   });
   return items;
 }
 
-/** The bytes of a reply that a primary has encoded; empty = it is another kind. */
-export function encodedBytes(reply: Reply): Uint8Array {
-  const isEncoded = typeof reply === "object" && reply !== null && "kind" in reply;
-  return isEncoded && reply.kind === "encoded" ? reply.bytes : emptyBytes;
+/** Where an encoded string or null ends. */
+function endOfString(bytes: Uint8Array, start: number): number {
+  const headEnd = bytes.indexOf(newline, start) + 1;
+  if (bytes[start] !== dollar || bytes[start + 1] === minus) return headEnd;
+  return headEnd + Number(fromUtf8(bytes.subarray(start + 1, headEnd - 2))) + 2;
 }

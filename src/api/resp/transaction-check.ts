@@ -2,18 +2,45 @@
 // transaction; otherwise a DEL could run although the command that saves its data was rejected.
 
 import { CacheError } from "../../model/cache-error.js";
+import { limits } from "../../model/limits.js";
 import { demandOneSlot, keysOf } from "../../redis/commands/command.js";
 import { type Args, CommandError } from "../../redis/types/args.js";
-import { type ErrorReply, errorReply } from "../../resp/reply.js";
+import { type ErrorReply, errorReply, queued, type Reply } from "../../resp/reply.js";
 import { type Client, type Command, isClientCommand, type Transaction } from "./client.js";
 import { isScript, mayUseSeveralSlots } from "./commands/scripting.js";
 import { errorOf } from "./data.js";
+
+/** Keeps a command of so many bytes for EXEC. Returns the reply. */
+export function enqueue(
+  client: Client,
+  transaction: Transaction,
+  { command, words }: { readonly command: Command; readonly words: Args },
+  bytes: number,
+): Reply {
+  transaction.bytes += bytes;
+  const isTooMuch =
+    transaction.bytes > limits.respRequestBytesMax ||
+    transaction.queued.length >= limits.respQueuedCommandsMax;
+  if (isTooMuch) {
+    transaction.queued.length = 0;
+    transaction.bytes = 0;
+    transaction.failed = true;
+    return errorReply("ERR the transaction exceeds the size limit and will be discarded");
+  }
+  const rejection = admitToTransaction(client, transaction, command, words);
+  if (rejection !== undefined) return rejection;
+  // The arguments are views of the input buffer, which must not be kept whole for them.
+  const kept = transaction.failed ? [] : words.map((word) => word.slice());
+  const { database, namespace } = transaction.selected;
+  transaction.queued.push({ command, words: kept, database, namespace });
+  return queued;
+}
 
 /**
  * Checks a command that is to be queued, and follows its SELECT. Returns the reply if the command
  * is rejected, and marks the transaction as failed then. Permissions are checked by the caller.
  */
-export function admitToTransaction(
+function admitToTransaction(
   client: Client,
   transaction: Transaction,
   command: Command,

@@ -7,10 +7,11 @@ import { slotCount } from "../../model/slot.js";
 import { type Args, CommandError } from "../../redis/types/args.js";
 import { errorReply, ok, type Reply } from "../../resp/reply.js";
 import type { OneSlots } from "../../service/one-slots.js";
+import type { WatchedKey } from "./client.js";
 import { type Client, type Command, isClientCommand, type Queued } from "./client.js";
 import { isScript, noScript, type ScriptCall, scriptCallOf } from "./commands/scripting.js";
 import type { Database } from "./databases.js";
-import { commandsOfShare, joinShares, sharesOf } from "./spread.js";
+import { commandOfShare, joinShares, sharesOf } from "./spread.js";
 
 /** A command, a script, or the share of a command in one slot. */
 export type Piece = {
@@ -24,7 +25,7 @@ export type Piece = {
   readonly unit: number;
   /** Of its command in the transaction. */
   readonly position: number;
-  /** Receives its reply. The pieces of one share have the same list. */
+  /** Receives its reply. */
   readonly replies: Reply[];
 };
 
@@ -62,8 +63,20 @@ export function isIndependent(command: Command): boolean {
   return neverBetweenUnits.includes(group) || withoutItems.has(name);
 }
 
-export function planTransaction(client: Client, queued: readonly Queued[]): TransactionPlan {
-  const planner = new Planner(client, queued.length >= bulkCommandsMin);
+export function isBarrier(stage: Stage): boolean {
+  return "single" in stage && !isIndependent(stage.single.command);
+}
+
+/** The cluster version from which on a script without keys runs in the slot of its step. */
+const placedScriptsSince = 5;
+
+/** @param watched one of the watched keys */
+export function planTransaction(
+  client: Client,
+  queued: readonly Queued[],
+  watched: WatchedKey | undefined,
+): TransactionPlan {
+  const planner = new Planner(client, queued.length >= bulkCommandsMin, watched);
   const replies = queued.map((one) => planner.add(one));
   return { stages: planner.finish(), replies };
 }
@@ -79,13 +92,17 @@ class Planner {
   /** Whether a SCRIPT command will have changed the scripts that this node knows. */
   #areScriptsChanged = false;
   readonly #isBulk: boolean;
+  /** A script without keys may write it, and so runs in its slot. */
+  readonly #watched: WatchedKey | undefined;
   /** The last stage of steps, and the command that started it. */
   #last: { readonly steps: SlotStep[]; readonly by: Queued } | undefined;
   #unit = 0;
   /** Of the command that is being added. */
   #position = -1;
 
-  constructor(client: Client, isBulk: boolean) {
+  constructor(client: Client, isBulk: boolean, watched: WatchedKey | undefined) {
+    const mayPlace = client.services.data.options.clusterVersion() >= placedScriptsSince;
+    this.#watched = mayPlace ? watched : undefined;
     this.#isBulk = isBulk;
     this.#client = client;
     this.#slots = client.services.data.options.slots;
@@ -113,12 +130,16 @@ class Planner {
     const replies = shares.map((share) => {
       const { pieces } = this.#stepFor(queued, share);
       const own: Reply[] = [];
-      for (const part of commandsOfShare(command, words, share)) {
-        pieces.push({ command, words: part, unit, position, replies: own });
-      }
+      const part = commandOfShare(command, words, share);
+      pieces.push({ command, words: part, unit, position, replies: own });
       return own;
     });
-    return () => joinShares(command, shares, replies);
+    return () =>
+      joinShares(
+        command,
+        shares,
+        replies.map(([reply = null]) => reply),
+      );
   }
 
   finish(): Stage[] {
@@ -145,11 +166,14 @@ class Planner {
       return () => errorReply(error.message);
     }
     if (script === undefined) return () => errorReply(noScript);
-    const slots = new Set(script.keys.map(this.#slots.slotsOf(namespace)));
+    const watched =
+      !script.isRead && this.#watched?.namespace === namespace ? [this.#watched.key] : [];
+    const keys = script.keys.length > 0 ? script.keys : watched;
+    const slots = new Set(keys.map(this.#slots.slotsOf(namespace)));
     const [slot = this.#slots.homeOf(namespace)?.slot] = slots;
     // It finds its slot while it runs, or reads keys of other slots first.
     if (slot === undefined || slots.size > 1) return this.#addSingle(queued);
-    const [key = emptyBytes] = script.keys;
+    const [key = emptyBytes] = keys;
     return this.#addPiece(queued, { slot, key }, { command, words, script, unit: this.#ownUnit() });
   }
 

@@ -11,6 +11,7 @@ import { type ErrorReply, errorReply, isError, type Reply } from "../../resp/rep
 import { type Client, isClientCommand, type Queued, type WatchedKey } from "./client.js";
 import { isScript } from "./commands/scripting.js";
 import {
+  cachesReads,
   commandsOf,
   errorOf,
   type Rejection,
@@ -23,12 +24,14 @@ import { andThen, inSequence, type MaybeAsync, withCleanup } from "./maybe-async
 import { denialOf } from "./permissions.js";
 import { forSlots } from "./slot-rounds.js";
 import {
+  isBarrier,
   isIndependent,
   type Piece,
   planTransaction,
   type SlotStep,
   type Stage,
 } from "./transaction-plan.js";
+import { failedWatchError, notAtomic, WatchGuard } from "./transaction-watch.js";
 
 type Failure = ErrorReply & Partial<Rejection>;
 
@@ -54,15 +57,16 @@ const ofOneItem = /^ERR (?:value has|the item's footprint)/;
 /** Before `undoneSince`: errors of scripts that Redis would have run. Keep these fragments. */
 const notInRedis = /^CROSSSLOT |has had no effect/;
 
-/** Commands that change the watched keys of their own transaction. */
-const invalidating = new Set(["flushdb", "flushall", "holdfast.invalidate"]);
-
 /** Nothing is awaited before the first step, which so takes effect in the turn of its EXEC. */
 export function runTransaction(
   client: Client,
   queued: readonly Queued[],
-  watched: readonly WatchedKey[],
+  requested: readonly WatchedKey[],
 ): MaybeAsync<Reply> {
+  // ⚑ failed-watch-aborts
+  const failed = failedWatchError(client, queued, requested);
+  if (failed !== undefined) return failed;
+  const watched = requested.filter(({ failure }) => failure === undefined);
   // Roles may have changed since the commands were queued.
   for (const { namespace, command, words } of queued) {
     const denied = denialOf(client, namespace, command, words);
@@ -99,7 +103,7 @@ function runOnlyStep(
   const { data } = client.services;
   const work = commandsOf(queued.map(({ words }) => words));
   const isRead = queued.every(({ command }) => command.writes !== true);
-  const how = { work, isRead, keeps: data.keepsNext(client), isForCopies: false, turn: undefined };
+  const how = { work, isRead, keeps: cachesReads(client), isForCopies: false, turn: undefined };
   return andThen(data.step(client, key, how), repliesOrError);
 }
 
@@ -112,11 +116,19 @@ function runStages(
   queued: readonly Queued[],
   watched: readonly WatchedKey[],
 ): MaybeAsync<Reply> {
-  const { stages, replies } = planTransaction(client, queued);
+  const { stages, replies } = planTransaction(client, queued, watched[0]);
   const rejection = slotRejection(client, queued, stages, watched);
   if (rejection !== undefined) return rejection;
   const { database, namespace } = client;
-  const run = new TransactionRun(client, watched);
+  const guard = new WatchGuard(client, stages, watched);
+  if (!guard.isAtomic) return notAtomic;
+  // Its scripts are in other slots, so the check would protect none of them.
+  const writes = ({ pieces }: SlotStep): boolean =>
+    pieces.some(({ script }) => script?.isRead === false);
+  if (watched.length > 0 && guard.step === undefined && stepsOf(stages).some(writes)) {
+    return errorReply(watchedApart);
+  }
+  const run = new TransactionRun(client, guard);
   const restore = (): void => {
     run.publishBefore(queued.length);
     select(client, { database, namespace });
@@ -181,6 +193,7 @@ function slotRejection(
 class TransactionRun {
   readonly #client: Client;
   readonly #watched: readonly WatchedKey[];
+  readonly #guard: WatchGuard;
   readonly #keeps: boolean;
   /** Whether any of its commands may have written by now. */
   #hasWritten = false;
@@ -189,15 +202,16 @@ class TransactionRun {
   /** Of scripts. Steps may run in another order than their commands, so messages are held. */
   #messages: { readonly position: number; readonly publish: () => void }[] = [];
 
-  constructor(client: Client, watched: readonly WatchedKey[]) {
+  constructor(client: Client, guard: WatchGuard) {
     this.#client = client;
-    this.#watched = watched;
-    this.#keeps = client.services.data.keepsNext(client);
+    this.#guard = guard;
+    this.#watched = guard.watched;
+    this.#keeps = cachesReads(client);
   }
 
   /** Returns the reply of EXEC if the transaction was given up as a whole. */
   run(stages: readonly Stage[]): MaybeAsync<Reply | undefined> {
-    const { guarded, isFirst } = this.#guardedStep(stages);
+    const { step: guarded, isFirst } = this.#guard;
     const first = isFirst ? guarded : undefined;
     // The rejection of the only step is that of the whole transaction.
     const isOneStep = stepsOf(stages).length === 1 && !stages.some(isBarrier);
@@ -226,24 +240,6 @@ class TransactionRun {
     for (const { publish } of due.sort((one, other) => one.position - other.position)) publish();
   }
 
-  /** The step that checks the watched keys atomically, and whether it may run before all else. */
-  #guardedStep(stages: readonly Stage[]): { guarded?: SlotStep; isFirst: boolean } {
-    if (this.#watched.length === 0) return { isFirst: false };
-    const { slots } = this.#client.services.data.options;
-    const hasAll = ({ namespace, slot }: SlotStep): boolean =>
-      this.#watched.every(
-        (one) => one.namespace === namespace && slots.slotsOf(namespace)(one.key) === slot,
-      );
-    let isFirst = true;
-    for (const stage of stages) {
-      const guarded = "steps" in stage ? stage.steps.find(hasAll) : undefined;
-      if (guarded !== undefined) return { guarded, isFirst };
-      if ("single" in stage && invalidating.has(stage.single.command.name)) break;
-      isFirst &&= !isBarrier(stage);
-    }
-    return { isFirst: false };
-  }
-
   /** Checks the watched keys by themselves. Returns the reply of EXEC unless all are unchanged. */
   async #checkWatched(): Promise<Reply | undefined> {
     const { kind, version, tracker, services } = this.#client;
@@ -261,10 +257,15 @@ class TransactionRun {
   #runStep(step: SlotStep, watched: readonly WatchedKey[]): MaybeAsync<Reply | undefined> {
     const { namespace, pieces } = step;
     const isOneUnit = pieces[0]?.unit === pieces[pieces.length - 1]?.unit;
-    if (!this.#mayJoin(namespace, pieces)) return this.#runUnits(step, watched);
+    // Only the first unit checks the watched keys.
+    const later = watched.length === 0 ? [] : unitsOf(pieces).slice(1).flat();
+    const isDivisible = !this.#guard.mayWrite(namespace, later);
+    if (!this.#mayJoin(namespace, pieces)) {
+      return isDivisible ? this.#runUnits(step, watched) : this.#store(step, pieces, notAtomic);
+    }
     return andThen(this.#send(step, pieces, watched), (answer) => {
       if (isOneUnit) return this.#storeUnit(step, pieces, answer);
-      const isDivided = "kind" in answer && this.#mayDivide(step, answer);
+      const isDivided = isDivisible && "kind" in answer && this.#mayDivide(step, answer);
       return isDivided ? this.#runUnits(step, watched) : this.#store(step, pieces, answer);
     });
   }
@@ -376,10 +377,6 @@ class TransactionRun {
     const among = slots.length === 0 ? [...rejected.keys()] : [undefined, ...slots];
     return rejected.get(among.find((slot) => rejected.has(slot)));
   }
-}
-
-function isBarrier(stage: Stage): boolean {
-  return "single" in stage && !isIndependent(stage.single.command);
 }
 
 function unitsOf(pieces: readonly Piece[]): Piece[][] {

@@ -59,7 +59,7 @@ class Entry implements StepItem {
   /** The following four have the meaning that they have in {@link LongWrite}. */
   isDeleted = false;
   written: Uint8Array | undefined = undefined;
-  tags: readonly string[] | undefined = undefined;
+  newTags: readonly string[] | undefined = undefined;
   expiry: ShardTime | undefined = undefined;
   pages: DraftPages | undefined = undefined;
   readonly #fetch: (request: Fetch) => Fetched;
@@ -100,6 +100,10 @@ class Entry implements StepItem {
     return this.expiry ?? this.stored?.expiresAt ?? (0 as ShardTime);
   }
 
+  get tags(): readonly string[] {
+    return this.newTags ?? this.stored?.tags ?? [];
+  }
+
   get bytes(): number {
     return this.isReplaced ? 0 : (this.stored?.bytes ?? 0);
   }
@@ -132,6 +136,7 @@ class DetachedView implements StepItems {
   #bytes = 0;
   #awaits: StepWait | undefined;
   #allowsOverLimit = false;
+  #awaitsReplicas = false;
 
   constructor(job: LongJob, reads: ReadAhead) {
     this.namespace = job.namespace;
@@ -155,7 +160,7 @@ class DetachedView implements StepItems {
     this.#count(value.length - (entry.written?.length ?? 0));
     if (ttl !== "keep" || !entry.exists) {
       entry.expiry = this.#expiryOf(key, ttl === "keep" ? "default" : ttl);
-      entry.tags = tags;
+      entry.newTags = tags;
     }
     entry.written = value;
     entry.pages = pages as DraftPages | undefined;
@@ -223,13 +228,17 @@ class DetachedView implements StepItems {
   }
 
   awaitCopies(): void {
-    throw new CacheError("INTERNAL", "WAIT cannot run in the background thread");
+    this.#awaitsReplicas = true;
+  }
+
+  countLookups(): void {
+    // The main thread counts each key when it is fetched.
   }
 
   outcome(result: Uint8Array): LongOutcome {
     const writes: LongWrite[] = [];
     for (const entry of this.#entries.values()) {
-      const { key, isDeleted, written: value, tags, expiry } = entry;
+      const { key, isDeleted, written: value, newTags: tags, expiry } = entry;
       if (!entry.isReplaced && expiry === undefined) continue;
       const pages = value && entry.pages && this.#pageWrites(entry.pages);
       writes.push({ key, isDeleted, value, tags, expiresAt: expiry, pages });
@@ -239,6 +248,7 @@ class DetachedView implements StepItems {
       result,
       writes,
       allowsOverLimit: this.#allowsOverLimit,
+      awaitsReplicas: this.#awaitsReplicas,
       awaits: this.#awaits,
     };
   }

@@ -26,7 +26,7 @@ export function evaluate(
 ): Evaluation {
   const writer: Writer = request.kind === "delete" || request.kind === "invalidate" ? {} : request;
   // This must come first: a retry of a successful mutation must never be told that it was refused.
-  const repeated = writer.identity && answerRetry(state, request, writer, writer.identity);
+  const repeated = writer.identity && answerRetry(state, request, writer, writer.identity, context);
   if (repeated !== undefined) return repeated;
   const namespace = state.named(request.namespace);
   if (namespace === undefined) {
@@ -86,6 +86,7 @@ function answerRetry(
   { kind, namespace }: MutationRequest,
   { writeConcern }: Writer,
   identity: RequestIdentity,
+  { retained }: EvaluationContext,
 ): Evaluation | undefined {
   const malformed = checkIdentity(identity);
   if (malformed !== undefined) return malformed;
@@ -97,7 +98,9 @@ function answerRetry(
   }
   const { outcome, version, insync } = earlier.row;
   const isCoded = kind === "step" && outcome.value > 0;
-  const result = isCoded ? codedResult.encode(outcome.value) : earlier.row.result;
+  const logged = isCoded ? codedResult.encode(outcome.value) : earlier.row.result;
+  // ⚑ large-result-is-retained
+  const result = logged ?? retained?.find(identity, version);
   if (kind === "step" && result === undefined) return refuse("INDETERMINATE", replyLostText);
   const concern = writeConcern ?? state.named(namespace)?.config.writeConcern ?? "insync";
   return {
@@ -107,7 +110,9 @@ function answerRetry(
     version,
     // ⚑ repetition-waits-for-copies
     reveals: version,
-    insync: insync || concern === "insync",
+    // The record of a touch does not say whether it shortened the TTL.
+    insync: insync || concern === "insync" || kind === "touch",
+    acceptsFewReplicas: !insync && concern !== "insync",
     result,
   };
 }

@@ -29,6 +29,7 @@ import {
   refuse,
 } from "./request-check.js";
 import { roomFor } from "./room.js";
+import { isSooner } from "./ttl.js";
 
 /** @param isNegative whether it notes that the origin has no value */
 export function decideSet(
@@ -152,7 +153,9 @@ export function decideTouch(decision: Decision, target: Target, request: TouchRe
     expiresAt: expiry,
     dedupe: decision.dedupe(outcome),
   };
-  return { kind: "apply", records: [record], insync, outcome, existed: true };
+  const isShortened = isSooner(expiry, decision.state.items.expiresAt(target.live));
+  const concern = { insync: insync || isShortened, acceptsFewReplicas: !insync };
+  return { kind: "apply", records: [record], outcome, existed: true, ...concern };
 }
 
 /** The rare fields of an item that nobody has described further. */

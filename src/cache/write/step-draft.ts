@@ -25,6 +25,8 @@ export class Draft implements StepItem {
   pages: DraftPages | undefined = undefined;
   /** The expiry by the shard's clock; 0 = never. */
   expiry: ShardTime;
+  /** The last command whose lookup of the key was counted. */
+  countedIn = 0;
   readonly #decision: Decision;
   /** How far the step's clock is behind the shard's. */
   readonly #behindMs: number;
@@ -65,6 +67,10 @@ export class Draft implements StepItem {
 
   get expiresAt(): ShardTime {
     return (this.expiry === 0 ? 0 : this.expiry - this.#behindMs) as ShardTime;
+  }
+
+  get tags(): readonly string[] {
+    return this.#newTags ?? this.#storedExtras().tags;
   }
 
   get bytes(): number {

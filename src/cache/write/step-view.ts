@@ -29,6 +29,7 @@ import type { Stored } from "./room.js";
 import { Draft } from "./step-draft.js";
 import { withOwnChanges } from "./step-keys.js";
 import { DraftPages, storedPages, tooManyPages, type WrittenPage } from "./step-pages.js";
+import { isSooner } from "./ttl.js";
 
 /** The cluster version that introduced pages. */
 const pagesSince = 3;
@@ -48,6 +49,10 @@ export class StepView implements StepItems {
   /** Whether a key that it read was not there. */
   hasMissed = false;
   awaits: StepWait | undefined;
+  /** See {@link StepItems.awaitCopies}. */
+  awaitsReplicas = false;
+  /** The key of each counted lookup of a step that only reads. */
+  readonly keysRead: Uint8Array[] = [];
   readonly hasWaited: boolean;
   /**
    * Whether it repeats the writes of a long operation. That has counted its reads and its keys, and
@@ -66,6 +71,8 @@ export class StepView implements StepItems {
   #keysMax: number;
   /** How many items were given new pages. */
   #paged = 0;
+  #command = 1;
+  #isCounting = true;
 
   constructor(decision: Decision, request: StepRequest) {
     const { namespace, now, last } = decision;
@@ -85,7 +92,28 @@ export class StepView implements StepItems {
 
   get(key: Uint8Array): StepItem | undefined {
     const draft = this.#draftOf(key);
+    if (this.#isCounting && draft.countedIn !== this.#command) {
+      this.#decision.namespace.counts[draft.exists ? "hits" : "misses"]++;
+      this.#noteCounted(draft);
+    }
     return draft.exists ? draft : undefined;
+  }
+
+  countLookups(isOn: boolean): void {
+    this.#isCounting = isOn;
+    if (isOn) this.#command++;
+  }
+
+  uncountCommand(): void {
+    const { counts } = this.#decision.namespace;
+    for (const { countedIn, exists } of this.#drafts) {
+      if (countedIn === this.#command) counts[exists ? "hits" : "misses"]--;
+    }
+  }
+
+  #noteCounted(draft: Draft): void {
+    draft.countedIn = this.#command;
+    if (this.#request.isRead) this.keysRead.push(draft.key);
   }
 
   get hasPages(): boolean {
@@ -136,6 +164,11 @@ export class StepView implements StepItems {
     if (!draft.exists) return false;
     draft.expiry = this.#expiryOf(draft, ttl);
     draft.change ??= "touch";
+    const { live } = draft.target;
+    // ⚑ shorter-ttl-awaits-replicas
+    if (live !== none && isSooner(draft.expiry, this.#decision.state.items.expiresAt(live))) {
+      this.awaitCopies();
+    }
     return true;
   }
 
@@ -175,6 +208,7 @@ export class StepView implements StepItems {
   }
 
   awaitCopies(): void {
+    this.awaitsReplicas = true;
     this.#reveal(this.last);
   }
 
@@ -299,6 +333,8 @@ export class StepView implements StepItems {
     }
     const draft = new Draft(this.#decision, key, this.#behindMs, this.#request.isRead);
     this.#noteRead(draft.target);
+    if (this.#isCounting) this.#noteCounted(draft);
+    else this.#decision.namespace.uncount(draft.exists);
     this.#byKey?.set(byteText(key), draft);
     if (this.#drafts.push(draft) > unindexedMax && !this.isReplay) {
       this.#byKey ??= new Map(this.#drafts.map((one) => [byteText(one.key), one]));

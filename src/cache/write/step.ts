@@ -63,11 +63,14 @@ function commit(decision: Decision, view: StepView, result: Uint8Array): Evaluat
       insync: reveals > 0,
       result,
       awaits,
+      acceptsFewReplicas: view.awaitsReplicas,
+      keysRead: view.keysRead,
     };
   }
   // If a failover lost a result without effect, a delayed duplicate could still take effect.
   // ⚑ empty-step-follows-write-concern
-  const insync = changes.length === 0 ? decision.isInsync(false) : needsCopies;
+  const isDemanded = changes.length === 0 ? decision.isInsync(false) : needsCopies;
+  const insync = isDemanded || view.awaitsReplicas;
   const { namespace, last } = decision;
   const pages: PageChange[] = [];
   const newPages: NewItem[] = [];
@@ -91,6 +94,7 @@ function commit(decision: Decision, view: StepView, result: Uint8Array): Evaluat
     kind: "apply",
     records,
     insync,
+    acceptsFewReplicas: !isDemanded,
     outcome: done,
     existed: false,
     step: { result, reveals, recreated: view.recreated() },

@@ -36,3 +36,8 @@ function boundedTtl(choice: TtlChoice, config: StoredConfig): number {
   if (config.ttlMaxMs === 0) return asked;
   return asked === 0 ? config.ttlMaxMs : Math.min(asked, config.ttlMaxMs);
 }
+
+/** Whether a new expiry comes before the old one; 0 = never. */
+export function isSooner(expiry: number, old: number): boolean {
+  return expiry !== 0 && (old === 0 || expiry < old);
+}

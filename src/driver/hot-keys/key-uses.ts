@@ -43,6 +43,15 @@ export class KeyUses {
     if (namespace !== undefined) sampler[use](namespace, request.key, bytes);
   }
 
+  /** Counts the lookups of an atomic operation after its first, which {@link write} has counted. */
+  furtherReads(name: string, keys: readonly Uint8Array[] = []): void {
+    const { sampler } = this.#hotKeys;
+    for (let at = 1; at < keys.length; at++) {
+      const namespace = sampler.isNext() ? this.#store.resolve(name) : undefined;
+      if (namespace !== undefined) sampler.read(namespace, keys[at] as Uint8Array, 0);
+    }
+  }
+
   /** Counts reads that clients' near caches answered. */
   near(name: string, key: Uint8Array, reads: number): void {
     const namespace = this.#store.resolve(name);

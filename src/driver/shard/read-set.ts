@@ -82,10 +82,10 @@ export class ReadSet {
       const value = request.kind === "value" ? item.value : pages?.get(request.page);
       return value === undefined ? { kind: "missing" } : { kind: "contents", value };
     }
-    const { version, expiresAt, bytes, frequency } = item;
+    const { version, expiresAt, bytes, frequency, tags } = item;
     const hasPages = pages !== undefined;
     const value = hasPages || bytes <= eagerBytesMax ? item.value : undefined;
-    return { kind: "item", version, expiresAt, bytes, frequency, hasPages, value };
+    return { kind: "item", version, expiresAt, bytes, frequency, tags, hasPages, value };
   }
 
   /** Does the part of the commit that does not depend on the shard, in slices. */
@@ -114,6 +114,7 @@ export class ReadSet {
     if (outcome.kind === "error") throw new CacheError(outcome.code, outcome.message);
     if (outcome.awaits !== undefined) items.wait(outcome.awaits);
     if (outcome.allowsOverLimit) items.allowOverLimit();
+    if (outcome.awaitsReplicas) items.awaitCopies();
     // Before any write, which may replace the item that has the pages.
     const stored = new Map<LongWrite, StepPages | undefined>();
     for (const [write, owner] of pageOwners) {

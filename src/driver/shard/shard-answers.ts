@@ -2,9 +2,7 @@
 // replicated, and only while the lease is valid.
 
 import type { Instant } from "../../base/time.js";
-import type { CacheError } from "../../model/cache-error.js";
 import type { DataReply } from "../../model/data-request.js";
-import { replyLostText } from "../../model/long-steps/signals.js";
 import type { Replica } from "../../replication/replica.js";
 import type { CopyDemands } from "./copy-demands.js";
 import { HeldReplies, type HeldReply, type Waiter, type WritePromise } from "./held-replies.js";
@@ -77,18 +75,6 @@ export class ShardAnswers {
       fail: (error) => call.respond({ ok: false, error }),
     };
     this.hold({ need, deadline: call.deadline, promise, waiter, ticket: 0 });
-  }
-
-  /** A retry learns that its reply cannot be replayed only after that reply has left. */
-  reject(call: ShardCall, error: CacheError): true {
-    // ⚑ lost-reply-follows-original
-    const waits = error.message === replyLostText && this.held > 0 && !this.full;
-    if (!waits) return refuse(call, error);
-    const fail = (): void => call.respond({ ok: false, error });
-    const need = this.#options.replica.last();
-    const waiter: Waiter = { release: fail, fail };
-    this.hold({ need, deadline: call.deadline, promise: undefined, waiter, ticket: 0 });
-    return true;
   }
 
   hold(reply: HeldReply): void {

@@ -5,35 +5,29 @@ import { assert } from "../../base/assert.js";
 import { type Instant, longAgo } from "../../base/time.js";
 import type { ControlState } from "../../control/state/control-state.js";
 import { cutOf } from "../../control/state/operation.js";
-import { CacheError } from "../../model/cache-error.js";
 import type { DataRecord } from "../../model/data-record.js";
-import {
-  type CopyRead,
-  type CopyReply,
-  type DataReply,
-  type DataRequest,
-  type GetReply,
-  type GetRequest,
-  isRead,
-  type LoadRequest,
-  type PrimaryPosition,
-  type RefusedRequest,
-  type RequestIdentity,
-  type ScanReply,
-  type ScanRequest,
-  type StepReply,
-  type StepRequest,
-  valueBytesOf,
+import type {
+  CopyRead,
+  CopyReply,
+  DataRequest,
+  GetReply,
+  GetRequest,
+  LoadRequest,
+  PrimaryPosition,
+  RefusedRequest,
+  RequestIdentity,
+  ScanReply,
+  ScanRequest,
+  StepReply,
+  StepRequest,
 } from "../../model/data-request.js";
 import type { Epoch, NamespaceId, Sequence, ShardId, ShardTime, Slot } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
-import { isExceedsSlice } from "../../model/long-steps/signals.js";
 import { noSequence } from "../../model/sequence.js";
 import type { Settings } from "../../model/settings.js";
 import type { Member, Shard } from "../../model/shard-map.js";
 import { sameMember } from "../../model/shard-map.js";
 import {
-  type Evaluation,
   type Eviction,
   type MutationRequest,
   ReadResult,
@@ -46,20 +40,21 @@ import type { SealedParts } from "../../replication/sealed-copy.js";
 import { KeyUses } from "../hot-keys/key-uses.js";
 import type { ShardJournal } from "../journal/shard-journal.js";
 import { ConfigLog, type LatestNews } from "./config-records.js";
-import { CopyDemands, isEmptyStep, readBy, waitsForPrimaryOnly } from "./copy-demands.js";
+import { CopyDemands } from "./copy-demands.js";
 import { DurableGate } from "./durable-gate.js";
 import { ShardFastPath, type ShardFastPathParts } from "./fast-path.js";
 import { type Cause, LinkRecords } from "./link-records.js";
 import { leaseEndOf, nearTerms } from "./near-terms.js";
 import { outageRecords, staleReport } from "./outage.js";
-import { indeterminate, lapsed, overloaded, unknownNamespace } from "./refusals.js";
-import { hasLargeResult, type ReplyContext, replyTo, replyToRead } from "./replies.js";
+import { unknownNamespace } from "./refusals.js";
+import { type ReplyContext, replyTo, replyToRead } from "./replies.js";
 import { ShardAnswers } from "./shard-answers.js";
 import { refuse, type ShardCall } from "./shard-call.js";
 import { type FlushStats, type ReadyFlush, ShardFlushes } from "./shard-flushes.js";
 import { ShardLoads } from "./shard-loads.js";
 import type { ShardOptions } from "./shard-options.js";
 import { ShardWaits } from "./shard-waits.js";
+import { ShardWrites } from "./shard-writes.js";
 
 export type ShardDriverOptions = ShardOptions<ShardDriver>;
 
@@ -81,6 +76,7 @@ export class ShardDriver {
   readonly #answers: ShardAnswers;
   readonly #gate: DurableGate;
   readonly #loads: ShardLoads;
+  readonly #writes: ShardWrites;
   readonly #waits: ShardWaits;
   readonly #flushes: ShardFlushes;
   readonly #read = new ReadResult();
@@ -153,6 +149,18 @@ export class ShardDriver {
     const run = (request: DataRequest, call: ShardCall): boolean => this.execute(request, call);
     this.#waits = new ShardWaits({ store, waiters, mayServe, run });
     this.#flushes = new ShardFlushes({ slots: () => this.#slots(), ...shared });
+    this.#writes = new ShardWrites({
+      driver: this,
+      node: options,
+      answers: this.#answers,
+      demands: this.#demands,
+      loads: this.#loads,
+      waits: this.#waits,
+      dirty: () => options.dirty(this),
+      append: (records, now, cause) => this.#append(records, now, cause),
+      evict: (evictions, now) => this.#evict(evictions, now),
+      replyContext: (now, sequence) => this.#replyContext(now, sequence),
+    });
     this.row = new ShardFastPath({
       uses: this.uses,
       sampler: hotKeys.sampler,
@@ -280,7 +288,7 @@ export class ShardDriver {
     }
     if (request.kind === "fill") this.#loads.returned(request);
     const admitted = this.#admit(request, call.now);
-    const isTaken = admitted !== undefined && this.#mutate(admitted, call);
+    const isTaken = admitted !== undefined && this.#writes.run(admitted, call);
     this.#waits.serve();
     return isTaken;
   }
@@ -379,6 +387,7 @@ export class ShardDriver {
     // Frees nothing, but tells the store what is acknowledged.
     this.replica.sweep(0);
     this.#answers.expire(now);
+    this.#options.retained.expire(now);
     this.#loads.tick(now);
     this.#waits.tick(now);
     this.trim(now);
@@ -570,87 +579,6 @@ export class ShardDriver {
     const record = this.#record;
     if (request.kind !== "step" || record === undefined) return request;
     return this.#options.locks.admit(request, record, now);
-  }
-
-  #mutate(request: MutationRequest, call: ShardCall): boolean {
-    this.uses.write(request);
-    const { replica, store } = this;
-    const now = replica.shardTime(call.now);
-    // The store checks for a repetition before anything else, even before the namespace.
-    const evaluation = store.evaluate(request, { now, last: replica.last() });
-    const { longSteps } = this.#options;
-    // ⚑ long-step-locks-keys
-    const isBlocked =
-      evaluation.kind === "apply" && longSteps.blocks(this, request, evaluation.records, call);
-    if (isBlocked) return true;
-    if (evaluation.kind === "refuse") {
-      if (request.kind === "step" && isExceedsSlice(evaluation))
-        return longSteps.add(this, request, call);
-      if (evaluation.records !== undefined) {
-        if (request.kind === "fill") this.#loads.cannotStore(request);
-        this.#append(evaluation.records, call.now);
-      }
-      const error = new CacheError(evaluation.code, evaluation.message);
-      if (evaluation.isEarly && this.#awaitRoom(request, call, error)) return true;
-      return this.#answers.reject(call, error);
-    }
-    if (request.kind === "step" && (request.waitMs ?? 0) > 0) {
-      const awaits = evaluation.kind === "answer" ? evaluation.awaits : undefined;
-      if (awaits !== undefined) {
-        this.#waits.add(request, call, awaits);
-        // A copy at rest is looked at too seldom for those who wait.
-        this.#options.dirty(this);
-        return true;
-      }
-    }
-    const insync = evaluation.insync && !waitsForPrimaryOnly(request);
-    const mutation = !isRead(request) && !isEmptyStep(evaluation);
-    const minInSync = insync && mutation ? this.#demands.copiesFor(request) : 1;
-    const obstacle =
-      this.#demands.obstacle(minInSync, insync && mutation) ??
-      (this.#answers.full ? overloaded() : undefined);
-    if (obstacle !== undefined) {
-      // Never tell a retry that the write did not happen: the first attempt may have succeeded.
-      const repeated = evaluation.kind === "answer" && evaluation.status === "REPEATED";
-      return refuse(call, repeated ? indeterminate(obstacle.message) : obstacle);
-    }
-    const sequence = this.#effect(request, evaluation, call.now);
-    // ⚑ ack-needs-copies
-    const need = insync ? sequence : readBy(evaluation);
-    const reply = (): DataReply =>
-      replyTo(request, evaluation, this.#replyContext(call.now, sequence));
-    // A retry could not replay this reply, so it waits for the lease to be renewed.
-    // ⚑ large-reply-awaits-lease
-    const awaitsLease = hasLargeResult(evaluation) && !this.mayServe();
-    if (need <= replica.acked() && !awaitsLease) {
-      if (this.mayServe()) call.respond({ ok: true, reply: reply() });
-      else call.respond({ ok: false, error: lapsed() });
-      return true;
-    }
-    // The changes that it reveals may have been sent long ago.
-    if (evaluation.kind === "answer" || need !== sequence) replica.askForAcks();
-    this.#answers.write(call, reply, need, mutation ? { insync, minInSync } : undefined);
-    return true;
-  }
-
-  /** Keeps a write until other items have left for it. Returns false when too many wait. */
-  #awaitRoom(request: MutationRequest, call: ShardCall, error: CacheError): boolean {
-    this.#options.dirty(this);
-    const again = (later: ShardCall): boolean => this.execute(request, later);
-    return this.#options.roomWaits.add({ call, bytes: valueBytesOf(request), error, again });
-  }
-
-  /** Logs and applies an evaluation. Returns the sequence that its reply reveals. */
-  #effect(
-    request: MutationRequest,
-    evaluation: Exclude<Evaluation, { kind: "refuse" }>,
-    now: Instant,
-  ): Sequence {
-    if (evaluation.kind !== "apply") return evaluation.reveals;
-    if (evaluation.elsewhere !== undefined) this.#evict(evaluation.elsewhere, now);
-    const recreated = evaluation.step?.recreated;
-    // ⚑ link-sends-absent
-    return this.#append(evaluation.records, now, { request, recreated });
   }
 
   #evict(evictions: readonly Eviction[], now: Instant): void {

@@ -22,6 +22,7 @@ import type { Inheritance } from "../journal/shard-journal.js";
 import type { LoadEnds } from "./load-ends.js";
 import type { LockGuard } from "./lock-guard.js";
 import type { LongSteps } from "./long-steps.js";
+import type { RetainedResults } from "./retained-results.js";
 import type { RoomWaits } from "./room-waits.js";
 import type { LoadWaiters } from "./shard-loads.js";
 import type { WriteThrottles } from "./write-throttles.js";
@@ -56,6 +57,7 @@ export type ShardOptions<Driver> = {
   /** Writes of this process that wait until other items have left for them. */
   readonly roomWaits: RoomWaits;
   readonly throttles: WriteThrottles;
+  readonly retained: RetainedResults;
   readonly longSteps: LongSteps;
   /** Callers in this process that wait for loads. */
   readonly loadWaiters: LoadWaiters;

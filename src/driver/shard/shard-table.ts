@@ -52,6 +52,7 @@ import { join, joiningsOf } from "./merged-copies.js";
 import { PairFrames } from "./pair-frames.js";
 import { Reclaimer } from "./reclaimer.js";
 import { ReplicaReports, type ReplicaReportsOptions } from "./replica-reports.js";
+import { RetainedResults } from "./retained-results.js";
 import { ShardDriver, type ShardDriverOptions } from "./shard-driver.js";
 import { LoadWaiters } from "./shard-loads.js";
 import { WriteThrottles } from "./write-throttles.js";
@@ -92,6 +93,7 @@ export type SealedShard = {
 };
 
 export class ShardTable {
+  readonly #retained = new RetainedResults();
   readonly #options: ShardTableOptions;
   readonly #drivers = new Map<ShardId, ShardDriver>();
   /** Their rows, by shard. */
@@ -613,6 +615,7 @@ export class ShardTable {
       longSteps: this.longSteps,
       throttles: this.throttles,
       roomWaits: this.room.waits,
+      retained: this.#retained,
       loadWaiters: this.#loadWaiters,
       hotKeys: this.#options.hotKeys,
       locks: this.#options.locks,

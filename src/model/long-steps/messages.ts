@@ -56,6 +56,7 @@ const fetched = union({
     expiresAt: time,
     bytes: counter(),
     frequency: counter(),
+    tags: list(text()),
     hasPages: flag,
     /** Absent if it is large: many operations only delete the item. */
     value: optional(bytes),
@@ -87,6 +88,7 @@ const outcome = union({
     result: bytes,
     writes: list(write),
     allowsOverLimit: flag,
+    awaitsReplicas: flag,
     awaits: optional(struct({ keys: list(bytes), line: text() })),
   }),
   error,

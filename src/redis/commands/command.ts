@@ -5,6 +5,7 @@
 import type { Problem } from "../../model/argument-check.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { Slot } from "../../model/ids.js";
+import type { OperationLabel } from "../../model/step.js";
 import type { Reply } from "../../resp/reply.js";
 import { type Args, crossSlot, textOf, unsupported, upper, wrongArity } from "../types/args.js";
 import type { Items } from "../types/items.js";
@@ -75,6 +76,10 @@ export type ItemCommand = Described & {
   readonly waitMs?: ((words: Args) => number | undefined) | undefined;
   /** How to join the replies when the keys are in several slots; absent = that is refused. */
   readonly spread?: "list" | "sum" | "ok" | undefined;
+  /** Whether its lookups count as hits or misses. Default: unless it writes. */
+  readonly reads: boolean;
+  /** Its label in request metrics. Default: `step`. */
+  readonly operation: OperationLabel;
 };
 
 const oneKey: KeyIndexes = { first: 1, last: 1, step: 1 };
@@ -108,8 +113,25 @@ export function itemCommands(
       isLong,
       waitMs,
       spread,
+      reads: row.reads ?? writes !== true,
+      operation: row.operation ?? "step",
     };
   });
+}
+
+/**
+ * The row of a command that removes elements by name. Applications invalidate with these, so a
+ * failover must not undo one, nor the earlier removal that left it nothing to do.
+ */
+export function removal(run: ItemCommand["run"]): Row {
+  return {
+    writes: true,
+    run: (items, args) => {
+      // ⚑ removal-awaits-replicas
+      items.awaitCopies();
+      return run(items, args);
+    },
+  };
 }
 
 /** Whether the second word asks what the command can do. */

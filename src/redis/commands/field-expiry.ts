@@ -7,7 +7,7 @@ import { type Args, textOf } from "../types/args.js";
 import type { Hash } from "../types/collection-access.js";
 import type { Items } from "../types/items.js";
 import { type Deadline, ExpiringHash } from "../types/paged/expiring-hash.js";
-import { type ItemCommand, itemCommands } from "./command.js";
+import { type ItemCommand, itemCommands, removal } from "./command.js";
 import { accessOptions, dateAt, expireOptions, fieldsOf } from "./field-options.js";
 
 const none = emptyBytes;
@@ -46,6 +46,7 @@ function expire(unitMs: 1 | 1000, isDate: boolean): ItemCommand["run"] {
       if (!hash.has(field)) return outcomes.absent;
       const present = hash.deadlineOf(field)?.wall ?? Number.POSITIVE_INFINITY;
       if (conditions.get(condition)?.(wall, present) === false) return outcomes.unchanged;
+      if (wall < present) items.awaitCopies();
       return expireField(items, hash, field, wall);
     });
     if (replies.some((outcome) => outcome > 0)) items.putHash(key, hash);
@@ -75,6 +76,7 @@ function getAndExpire(items: Items, words: Args): Reply {
     const value = hash.get(field) ?? null;
     if (value === null || !(hash instanceof ExpiringHash)) return value;
     if (typeof expiry === "number") {
+      if (expiry < (hash.deadlineOf(field)?.wall ?? Number.POSITIVE_INFINITY)) items.awaitCopies();
       event = expireField(items, hash, field, expiry) === outcomes.deleted ? "hdel" : "hexpire";
     } else if (expiry === "PERSIST" && hash.deadlineOf(field) !== undefined) {
       hash.setDeadline(field, undefined);
@@ -148,8 +150,12 @@ export const fieldExpiryCommands = itemCommands("hash", {
     { ...writes, run: expire(1, true) },
   ],
   hpersist: [-5, "Removes the TTL of fields.", { ...writes, run: persist }],
-  hgetdel: [-5, "Returns fields and deletes them.", { ...writes, run: getAndDelete }],
-  hgetex: [-5, "Returns fields and changes their TTL.", { ...writes, run: getAndExpire }],
+  hgetdel: [-5, "Returns fields and deletes them.", { reads: true, ...removal(getAndDelete) }],
+  hgetex: [
+    -5,
+    "Returns fields and changes their TTL.",
+    { ...writes, reads: true, run: getAndExpire },
+  ],
   hsetex: [
     -6,
     "Sets fields, with an optional condition and TTL.",

@@ -15,7 +15,7 @@ import {
 import { decimalOf, sumText } from "../types/decimals.js";
 import type { Items } from "../types/items.js";
 import { someOf } from "../types/random-elements.js";
-import { itemCommands } from "./command.js";
+import { itemCommands, removal } from "./command.js";
 import { scanItem } from "./item-scan.js";
 
 const none = emptyBytes;
@@ -121,15 +121,12 @@ export const hashCommands = itemCommands("hash", {
   hdel: [
     -3,
     "Deletes fields of a hash.",
-    {
-      writes: true,
-      run: (items, [, key = none, ...fields]) => {
-        const hash = items.hash(key);
-        const gone = fields.filter((field) => hash.delete(textOf(field))).length;
-        if (gone > 0) items.putHash(key, hash);
-        return gone;
-      },
-    },
+    removal((items, [, key = none, ...fields]) => {
+      const hash = items.hash(key);
+      const gone = fields.filter((field) => hash.delete(textOf(field))).length;
+      if (gone > 0) items.putHash(key, hash);
+      return gone;
+    }),
   ],
   hlen: [
     2,

@@ -186,8 +186,16 @@ const behindWord = { first: 2, last: 2, step: 1 } as const;
 const noSuchKey = "ERR no such key";
 
 export const keyCommands = itemCommands("generic", {
-  del: [-2, "Deletes keys.", { writes: true, keys: everyKey, spread: "sum", run: remove }],
-  unlink: [-2, "Deletes keys.", { writes: true, keys: everyKey, spread: "sum", run: remove }],
+  del: [
+    -2,
+    "Deletes keys.",
+    { operation: "delete", writes: true, keys: everyKey, spread: "sum", run: remove },
+  ],
+  unlink: [
+    -2,
+    "Deletes keys.",
+    { operation: "delete", writes: true, keys: everyKey, spread: "sum", run: remove },
+  ],
   exists: [-2, "Counts the keys that exist.", { keys: everyKey, spread: "sum", run: exists }],
   touch: [
     -2,

@@ -15,7 +15,7 @@ import type { End, List } from "../types/collection-access.js";
 import { indexRange } from "../types/collections.js";
 import type { Items } from "../types/items.js";
 import { SmallList } from "../types/small-collections.js";
-import { type ItemCommand, itemCommands } from "./command.js";
+import { type ItemCommand, itemCommands, removal } from "./command.js";
 import { keysBehind } from "./several-keys.js";
 
 const none = emptyBytes;
@@ -268,7 +268,7 @@ export const listCommands = itemCommands("list", {
     },
   ],
   linsert: [5, "Inserts an element before or after another.", { ...writes, run: insert }],
-  lrem: [4, "Removes elements equal to a value.", { ...writes, run: remove }],
+  lrem: [4, "Removes elements equal to a value.", removal(remove)],
   ltrim: [
     4,
     "Trims a list to a range.",

@@ -7,7 +7,7 @@ import type { Members } from "../types/collection-access.js";
 import type { Items } from "../types/items.js";
 import { SmallMembers } from "../types/small-collections.js";
 import type { Work } from "../types/work.js";
-import { everyKey, type ItemCommand, itemCommands } from "./command.js";
+import { everyKey, type ItemCommand, itemCommands, removal } from "./command.js";
 import { countLimit, keysBehind } from "./several-keys.js";
 
 const none = emptyBytes;
@@ -80,6 +80,6 @@ export const setAlgebraCommands = itemCommands("set", {
   smove: [
     4,
     "Moves a member from one set to another.",
-    { writes: true, keys: { first: 1, last: 2, step: 1 }, run: move },
+    { keys: { first: 1, last: 2, step: 1 }, ...removal(move) },
   ],
 });

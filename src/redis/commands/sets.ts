@@ -5,7 +5,7 @@ import type { Reply } from "../../resp/reply.js";
 import { type Args, bigintOf, bytesOf, CommandError, syntaxError, textOf } from "../types/args.js";
 import type { Items } from "../types/items.js";
 import { someOf } from "../types/random-elements.js";
-import { itemCommands } from "./command.js";
+import { itemCommands, removal } from "./command.js";
 import { scanItem } from "./item-scan.js";
 
 const none = emptyBytes;
@@ -47,15 +47,12 @@ export const setCommands = itemCommands("set", {
   srem: [
     -3,
     "Removes members of a set.",
-    {
-      writes: true,
-      run: (items, [, key = none, ...removed]) => {
-        const members = items.members(key);
-        const gone = removed.filter((one) => members.delete(textOf(one))).length;
-        if (gone > 0) items.putMembers(key, members);
-        return gone;
-      },
-    },
+    removal((items, [, key = none, ...removed]) => {
+      const members = items.members(key);
+      const gone = removed.filter((one) => members.delete(textOf(one))).length;
+      if (gone > 0) items.putMembers(key, members);
+      return gone;
+    }),
   ],
   smembers: [
     2,

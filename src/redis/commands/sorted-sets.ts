@@ -18,7 +18,7 @@ import type { Items } from "../types/items.js";
 import { someOf } from "../types/random-elements.js";
 import { membersOf, partOf, type RangeWish, scoreOf } from "../types/score-range.js";
 import { SmallScores } from "../types/small-collections.js";
-import { type ItemCommand, itemCommands } from "./command.js";
+import { type ItemCommand, itemCommands, removal } from "./command.js";
 import { scanItem } from "./item-scan.js";
 import { keysBehind } from "./several-keys.js";
 
@@ -282,15 +282,12 @@ export const sortedSetCommands = itemCommands("sorted-set", {
   zrem: [
     -3,
     "Removes members.",
-    {
-      writes: true,
-      run: (items, [, key = none, ...members]) => {
-        const scores = items.scores(key);
-        const gone = members.filter((one) => scores.delete(textOf(one))).length;
-        if (gone > 0) items.putScores(key, scores);
-        return gone;
-      },
-    },
+    removal((items, [, key = none, ...members]) => {
+      const scores = items.scores(key);
+      const gone = members.filter((one) => scores.delete(textOf(one))).length;
+      if (gone > 0) items.putScores(key, scores);
+      return gone;
+    }),
   ],
   zcard: [2, "Counts the members.", { run: (items, [, key = none]) => items.scores(key).size }],
   zscore: [

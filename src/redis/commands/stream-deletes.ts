@@ -8,7 +8,7 @@ import { Groups } from "../types/streams/groups.js";
 import { openStream, storeStream } from "../types/streams/replies.js";
 import type { Stream } from "../types/streams/stream.js";
 import { parsedId, type StreamId } from "../types/streams/stream-id.js";
-import { itemCommands } from "./command.js";
+import { itemCommands, removal } from "./command.js";
 
 const none = emptyBytes;
 const outcomes = { absent: -1, deleted: 1, referenced: 2 } as const;
@@ -92,11 +92,11 @@ export const streamDeleteCommands = itemCommands("stream", {
   xdelex: [
     -5,
     "Removes entries, optionally only those that all groups have acknowledged.",
-    { writes: true, run: (items, words) => remove(items, words) },
+    removal((items, words) => remove(items, words)),
   ],
   xackdel: [
     -6,
     "Acknowledges entries for a consumer group, and removes them.",
-    { writes: true, run: (items, words) => remove(items, words, textOf(words[2] ?? none)) },
+    removal((items, words) => remove(items, words, textOf(words[2] ?? none))),
   ],
 });

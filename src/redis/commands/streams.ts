@@ -23,7 +23,7 @@ import {
   newIdOf,
   parsedId,
 } from "../types/streams/stream-id.js";
-import { itemCommands } from "./command.js";
+import { itemCommands, removal } from "./command.js";
 
 const none = emptyBytes;
 /** Entries that one rough trim removes at most, unless it names another limit. */
@@ -171,7 +171,7 @@ export const streamCommands = itemCommands("stream", {
     "Returns a range of entries by ID, newest first.",
     { isLong: true, run: range(true) },
   ],
-  xdel: [-3, "Removes entries.", { ...writes, run: remove }],
+  xdel: [-3, "Removes entries.", removal(remove)],
   xtrim: [-4, "Removes the oldest entries.", { ...writes, run: trimTo }],
   xsetid: [-3, "Sets the last ID of a stream.", { ...writes, run: setId }],
 });

@@ -248,8 +248,16 @@ function demandPairs(words: Args): void {
 }
 
 export const stringCommands = itemCommands("string", {
-  get: [2, "Returns a string.", { run: (items, [, key = none]) => items.text(key) ?? null }],
-  set: [-3, "Sets a string, with an optional condition and TTL.", { writes: true, run: set }],
+  get: [
+    2,
+    "Returns a string.",
+    { operation: "get", run: (items, [, key = none]) => items.text(key) ?? null },
+  ],
+  set: [
+    -3,
+    "Sets a string, with an optional condition and TTL.",
+    { operation: "set", writes: true, run: set },
+  ],
   setnx: [
     3,
     "Sets a string if the key does not exist.",
@@ -276,6 +284,7 @@ export const stringCommands = itemCommands("string", {
     3,
     "Sets a string and returns the previous value.",
     {
+      reads: true,
       writes: true,
       run: (items, [, key = none, value = none]) => {
         const old = items.text(key) ?? null;
@@ -288,6 +297,7 @@ export const stringCommands = itemCommands("string", {
     2,
     "Returns a string and deletes it.",
     {
+      reads: true,
       writes: true,
       run: (items, [, key = none]) => {
         const value = items.text(key) ?? null;
@@ -310,7 +320,11 @@ export const stringCommands = itemCommands("string", {
         holds(items, key, { isEqual: true, value }) && items.remove(key) ? 1 : 0,
     },
   ],
-  getex: [-2, "Returns a string and changes its time to live.", { writes: true, run: getex }],
+  getex: [
+    -2,
+    "Returns a string and changes its time to live.",
+    { reads: true, writes: true, run: getex },
+  ],
   append: [
     3,
     "Appends to a string.",
@@ -334,22 +348,27 @@ export const stringCommands = itemCommands("string", {
   incr: [
     2,
     "Increments an integer by one.",
-    { writes: true, run: (items, [, key = none]) => add(items, key, 1n) },
+    { operation: "increment", writes: true, run: (items, [, key = none]) => add(items, key, 1n) },
   ],
   decr: [
     2,
     "Decrements an integer by one.",
-    { writes: true, run: (items, [, key = none]) => add(items, key, -1n) },
+    { operation: "increment", writes: true, run: (items, [, key = none]) => add(items, key, -1n) },
   ],
   incrby: [
     3,
     "Increments an integer.",
-    { writes: true, run: (items, [, key = none, by]) => add(items, key, bigintOf(by)) },
+    {
+      operation: "increment",
+      writes: true,
+      run: (items, [, key = none, by]) => add(items, key, bigintOf(by)),
+    },
   ],
   decrby: [
     3,
     "Decrements an integer.",
     {
+      operation: "increment",
       writes: true,
       run: (items, [, key = none, by]) => {
         const delta = -bigintOf(by);

@@ -134,7 +134,6 @@ export class Items {
   ran(keys: readonly Uint8Array[] | undefined): readonly ChangedKey[] | undefined {
     if (keys !== undefined) for (const key of keys) this.#read?.set(textOf(key), this.#turn);
     this.#turn++;
-    this.work.ran();
     if (!this.#changedByCommand?.size) return undefined;
     const changed = [...this.#changedByCommand.values()];
     this.#changedByCommand.clear();
@@ -190,6 +189,15 @@ export class Items {
   /** See {@link StepItems.awaitCopies}. */
   awaitCopies(): void {
     this.#items.awaitCopies();
+  }
+
+  /** See {@link StepItems.countLookups}. */
+  countLookups(isOn: boolean): void {
+    this.#items.countLookups(isOn);
+  }
+
+  uncountCommand(): void {
+    this.#items.uncountCommand?.();
   }
 
   /** See {@link StepItems.keys}. */
@@ -437,7 +445,7 @@ export class Items {
     if (item === undefined) return;
     const kind = kindOf(item.value);
     if (kind === "string" || !isPaged(item.value)) {
-      this.put(to, item.value, how.ttl);
+      this.put(to, item.value, how.ttl, how.tags);
       return;
     }
     const old = this.trees(from, kind);
@@ -455,7 +463,9 @@ export class Items {
   #copied(from: Uint8Array): { readonly item: StepItem | undefined; readonly how: StepWrite } {
     const item = this.#items.get(from);
     const ms = this.#msUntil(item?.expiresAt ?? 0);
-    return { item, how: { ttl: Number.isFinite(ms) ? boundedTtl(ms) : "none", tags: [] } };
+    // ⚑ tags-follow-value
+    const tags = item?.tags ?? [];
+    return { item, how: { ttl: Number.isFinite(ms) ? boundedTtl(ms) : "none", tags } };
   }
 
   /** Returns whether there was one. */

@@ -6,7 +6,7 @@ import { copyBytes } from "../../base/byte-pool.js";
 import { viewOf } from "../../base/byte-ranges.js";
 import { bytesEqual, emptyBytes, utf8 } from "../../base/bytes.js";
 import { checkTtl } from "../../cache/write/request-check.js";
-import { expiresAt } from "../../cache/write/ttl.js";
+import { expiresAt, isSooner } from "../../cache/write/ttl.js";
 import type { BatchChange, ShardFastPath } from "../../driver/shard/fast-path.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { RequestIdentity, TtlChoice } from "../../model/data-request.js";
@@ -54,6 +54,11 @@ export class BatchView implements StepItems, StepItem {
   #exists: boolean | undefined = undefined;
   /** By the shard's clock; 0 = never. */
   #expiry = 0 as ShardTime;
+  /** That of the stored item; 0 = never or unknown, −1 = there is none. */
+  #storedExpiry = 0;
+  #isCounting = false;
+  /** Whether the current command's lookup of the current key is counted. */
+  #isCounted = false;
   /** The lookups that shards have counted for this operation. */
   #lookups: { readonly shard: ShardFastPath; readonly isHit: boolean }[] = [];
 
@@ -126,6 +131,10 @@ export class BatchView implements StepItems, StepItem {
   get(key: Uint8Array): StepItem | undefined {
     if (key !== this.key) this.#use(key);
     this.#exists ??= this.#lookUp();
+    if (this.#isCounting && !this.#isCounted) {
+      this.shard.store.countAgain(this.#route.id, this.#exists);
+      this.#noteCounted(this.#exists);
+    }
     return this.#exists ? this : undefined;
   }
 
@@ -151,6 +160,7 @@ export class BatchView implements StepItems, StepItem {
     if (this.#isRead) decline();
     if (this.get(key) === undefined) return false;
     this.#expireIn(ttl);
+    if (isSooner(this.#expiry, this.#storedExpiry)) this.awaitCopies();
     this.change ??= "touch";
     return true;
   }
@@ -161,6 +171,19 @@ export class BatchView implements StepItems, StepItem {
     this.#exists = false;
     this.change = "delete";
     return existed;
+  }
+
+  awaitCopies(): void {
+    if (!this.shard.replica.acksAtOnce()) decline();
+  }
+
+  countLookups(isOn: boolean): void {
+    this.#isCounting = isOn;
+    this.#isCounted = false;
+  }
+
+  get tags(): readonly string[] {
+    return decline();
   }
 
   get bytes(): number {
@@ -177,7 +200,6 @@ export class BatchView implements StepItems, StepItem {
   readonly discard = decline;
   readonly allowManyKeys = decline;
   readonly allowOverLimit = decline;
-  readonly awaitCopies = decline;
 
   #use(key: Uint8Array): void {
     if (bytesEqual(key, this.key)) return;
@@ -198,7 +220,14 @@ export class BatchView implements StepItems, StepItem {
     this.shard = shard;
     this.key = key;
     this.#exists = undefined;
+    this.#storedExpiry = 0;
+    this.#isCounted = false;
     return true;
+  }
+
+  #noteCounted(isHit: boolean): void {
+    this.#isCounted = true;
+    this.#lookups.push({ shard: this.shard, isHit });
   }
 
   #lookUp(): boolean {
@@ -209,7 +238,9 @@ export class BatchView implements StepItems, StepItem {
       : shard.lookUp(item, result, now, false);
     if (!isServed) decline();
     const { isHit } = result;
-    this.#lookups.push({ shard, isHit });
+    if (this.#isCounting) this.#noteCounted(isHit);
+    else shard.store.uncount(this.#route.id, isHit);
+    this.#storedExpiry = isHit ? result.expiresAt : -1;
     if (!isHit) return false;
     if (result.length > valueBytesMax) decline();
     this.value = result.value;

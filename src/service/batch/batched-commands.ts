@@ -10,11 +10,12 @@ import type { Writer } from "../../base/binary.js";
 import { after, type Instant } from "../../base/time.js";
 import { lapsed } from "../../driver/shard/refusals.js";
 import { CacheError } from "../../model/cache-error.js";
-import type { DataRequest, RequestIdentity } from "../../model/data-request.js";
+import type { RequestIdentity } from "../../model/data-request.js";
 import { IdentitySource } from "../../model/identity-source.js";
 import { clientId, type NodeId, type Sequence, type Slot } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { Shard, ShardMap } from "../../model/shard-map.js";
+import type { OperationLabel } from "../../model/step.js";
 import type { DataNode } from "../data-node.js";
 import { resendTimer } from "../resends.js";
 import {
@@ -34,7 +35,7 @@ const frameBytes = 128 * 1024;
 export type Attempt = BatchedCommand & {
   readonly slot: Slot;
   /** The operation label of its metrics. */
-  readonly kind: DataRequest["kind"];
+  readonly kind: OperationLabel;
   /** @param sequence of its record; `noSequence` = it has none */
   answered(reply: Uint8Array, sequence: Sequence, shard: Shard, map: ShardMap): void;
   /** It has had no effect. */

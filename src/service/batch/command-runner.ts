@@ -21,7 +21,7 @@ export type BatchedCommand = {
   readonly version: RespVersion;
   readonly words: readonly Uint8Array[];
   readonly isRead: boolean;
-  /** Whether its lookup counts as a hit or miss. */
+  /** Tells a node of cluster version 4 whether its lookup counts as a hit or miss. */
   readonly isCounted: boolean;
 };
 
@@ -57,7 +57,7 @@ export class CommandRunner {
     if (isRepeated || !view.shard.servesAt(epoch)) return undefined;
     const reply = this.#program(words, view);
     const encoded = reply === undefined ? undefined : this.#commit(command, reply, identity);
-    if (encoded === undefined || !command.isCounted) view.uncount();
+    if (encoded === undefined) view.uncount();
     if (encoded !== undefined) this.batch.countUnmetered();
     const isLogged = view.change !== undefined || identity !== undefined;
     this.sequence = isLogged ? this.batch.item.sequence : noSequence;

@@ -3,6 +3,7 @@
 
 import type { ShardDriver } from "../../driver/shard/shard-driver.js";
 import type { NamespaceView } from "../../model/access.js";
+import type { DataRecord } from "../../model/data-record.js";
 import { recordsIn } from "../../model/data-record.js";
 import type { Epoch, NamespaceId, Sequence, ShardId } from "../../model/ids.js";
 import type { SlotRange } from "../../model/shard-map.js";
@@ -137,7 +138,7 @@ export class ShardReader {
       const { record, unnamed } = entry;
       // All changes of a step are in one message.
       // ⚑ near-hears-whole-step
-      const changes = recordsIn(record);
+      const changes = recordsIn(this.#reportsAll ? evictionAsDelete(record) : record);
       for (const change of changes) {
         const event = this.#forgetOf({ record: change, sequence, unnamed }, previous);
         if (event === undefined) continue;
@@ -192,4 +193,11 @@ export class ShardReader {
         return undefined;
     }
   }
+}
+
+/** Redis commands such as SREM log nothing for an absent key, so no later event would follow. */
+function evictionAsDelete(record: DataRecord): DataRecord {
+  // ⚑ tracking-reports-eviction
+  if (record.kind !== "evict") return record;
+  return { kind: "delete", namespace: record.namespace, key: record.key };
 }

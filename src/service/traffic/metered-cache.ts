@@ -3,6 +3,7 @@
 
 import type { Respond } from "../../driver/shard/shard-call.js";
 import type { DataRequest } from "../../model/data-request.js";
+import { labelOf } from "../../model/data-request.js";
 import type { Clock } from "../../ports/clock.js";
 import type { ClientCache } from "../client-cache.js";
 import type { InvalidationService } from "../invalidation/invalidation.js";
@@ -22,7 +23,8 @@ export class MeteredCache implements ClientCache {
 
   execute(request: DataRequest, options: ExecuteOptions, respond: Respond): void {
     const begun = this.#clock.now();
-    const { kind, namespace } = request;
+    const { namespace } = request;
+    const kind = labelOf(request);
     this.#cache.execute(request, options, (executed) => {
       const code = executed.ok ? undefined : executed.error.code;
       this.#door.of(kind, namespace).add(this.#clock.now() - begun, code);

@@ -28,12 +28,12 @@ export const noErrors: Tolerance = { errorsForMs: 0, cause: nodeCause };
 export const outage: Tolerance = { errorsForMs: Number.POSITIVE_INFINITY, cause: nodeCause };
 
 /** Allows for an election, the expiry of a lease, and the takeover. */
-export function failover({ leaseMs }: NemesisContext): Tolerance {
+export function failover({ leaseMs }: Pick<NemesisContext, "leaseMs">): Tolerance {
   return { errorsForMs: 2 * leaseMs + 3000, cause: nodeCause };
 }
 
 /** A lease is already partly used when a delay begins, and so may a deadline be. */
-export function harmlessMs({ leaseMs }: NemesisContext): number {
+export function harmlessMs({ leaseMs }: Pick<NemesisContext, "leaseMs">): number {
   return Math.min(leaseMs / 2, limits.defaultDeadlineMs / 2);
 }
 
@@ -41,13 +41,13 @@ export function harmlessMs({ leaseMs }: NemesisContext): number {
 const timeoutsMs = [75, 100, 150, 200, 250, 400, 500, 600, 1000, 1500, 2000, 3000, 5000];
 
 /** The delays just below and just above each timeout and the lease, in ascending order. */
-export function criticalDelays({ leaseMs }: NemesisContext): number[] {
+export function criticalDelays({ leaseMs }: Pick<NemesisContext, "leaseMs">): number[] {
   const delays = [...new Set([...timeoutsMs, leaseMs])].flatMap((ms) => [0.9 * ms, 1.25 * ms]);
   return delays.map(Math.round).sort((a, b) => a - b);
 }
 
 /** Three harmless delays, mostly long ones, since those also exceed the shorter timeouts. */
-export function harmlessDelays(context: NemesisContext): number[] {
+export function harmlessDelays(context: Pick<NemesisContext, "leaseMs" | "random">): number[] {
   const delays = criticalDelays(context).filter((ms) => ms <= harmlessMs(context));
   return [delays, delays.slice(-4), delays.slice(-2)].map((some) => context.random.pick(some));
 }

@@ -20,19 +20,27 @@ export async function setUp(cluster: LiveCluster, settings: Settings): Promise<n
   const { operator } = cluster;
   await boot(cluster);
   await operator.setCluster({ journal: settings.journal, auto_split: "off" });
-  const common = {
-    max_bytes: "64mb",
-    keyspace_events: settings.keyspaceEvents ? "KEA" : "none",
-  };
-  const create = (name: Namespace, config: Record<string, string>): Promise<number> =>
-    operator.createNamespace(name, { ...common, redis_db: String(databases[name]), ...config });
+  const { default: changes, jobs, ...others } = namespaceConfigs(settings);
+  await operator.setNamespace("default", changes);
+  const queue = await operator.createNamespace("jobs", jobs);
+  for (const [name, config] of Object.entries(others)) await operator.createNamespace(name, config);
+  return homeSlotOf(queue as NamespaceId);
+}
+
+export function namespaceConfigs(settings: Settings): Record<Namespace, Record<string, string>> {
+  const common = { max_bytes: "64mb", keyspace_events: settings.keyspaceEvents ? "KEA" : "none" };
+  const database = (name: Namespace): Record<string, string> => ({
+    ...common,
+    redis_db: String(databases[name]),
+  });
   const unevictable = { eviction: "none", write_concern: "insync" };
   const preset = Object.fromEntries(queueSettings.map((setting) => setting.split("=")));
-  await operator.setNamespace("default", { ...common, ...unevictable });
-  const queue = await create("jobs", settings.queuePreset ? preset : unevictable);
-  await create("pages", settings.fullCache ? lru(fullCacheBytes) : {});
-  await create("small", lru(smallCacheBytes));
-  return homeSlotOf(queue as NamespaceId);
+  return {
+    default: { ...common, ...unevictable },
+    jobs: { ...database("jobs"), ...(settings.queuePreset ? preset : unevictable) },
+    pages: { ...database("pages"), ...(settings.fullCache ? lru(fullCacheBytes) : {}) },
+    small: { ...database("small"), ...lru(smallCacheBytes) },
+  };
 }
 
 function lru(bytes: number): Record<string, string> {

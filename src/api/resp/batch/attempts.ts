@@ -7,6 +7,7 @@ import type { RequestIdentity } from "../../../model/data-request.js";
 import type { Sequence, Slot } from "../../../model/ids.js";
 import { noSequence } from "../../../model/sequence.js";
 import type { Shard, ShardMap } from "../../../model/shard-map.js";
+import { batchSlice } from "../../../redis/batch-program.js";
 import type { ItemCommand } from "../../../redis/commands/command.js";
 import type { Args } from "../../../redis/types/args.js";
 import type { Reply } from "../../../resp/reply.js";
@@ -16,17 +17,21 @@ import type { Client } from "../client.js";
 import { commandsOf, errorOf, onlyReply } from "../data.js";
 import type { MaybeAsync } from "../maybe-async.js";
 import type { Facts } from "../namespace-facts.js";
+import type { SlotCommand } from "../slot-queues.js";
 import { Candidate } from "./operations.js";
 
 /** Runs the command on the general path. */
-type Fallback = (command: ItemCommand, words: Args) => MaybeAsync<Reply>;
+type Fallback = (one: SlotCommand) => MaybeAsync<Reply>;
 
 const requestBytesMax = 16 * 1024;
 
 /** Whether the client needs nothing that only a step reports. */
 export function mayAttempt(client: Client, { writes }: ItemCommand, facts: Facts): boolean {
   if (client.tracker !== undefined || client.isImporter) return false;
-  return facts.config.maxStepElements === 0 && !(writes === true && facts.isAnnounced);
+  // A batch declines a command long before it reaches any usual limit.
+  const { maxStepElements } = facts.config;
+  if (maxStepElements > 0 && maxStepElements < batchSlice) return false;
+  return !(writes === true && facts.emitsEvents());
 }
 
 export class Attempts {
@@ -38,25 +43,20 @@ export class Attempts {
   }
 
   /** The caller has checked {@link mayAttempt}, and that the first argument is the only key. */
-  run(
-    client: Client,
-    command: ItemCommand,
-    words: Args,
-    slot: Slot,
-    fallback: Fallback,
-  ): MaybeAsync<Reply> {
+  run(client: Client, one: SlotCommand, fallback: Fallback): MaybeAsync<Reply> {
+    const { command, args: words, slot } = one;
     const candidate = this.#candidateOf(command);
     let bytes = 0;
     for (const word of words) bytes += word.length;
     if (candidate.command === undefined || bytes > requestBytesMax || !candidate.admits()) {
-      return fallback(command, words);
+      return fallback(one);
     }
-    const call = { client, command, candidate, fallback, commands: this.#commands };
+    const call = { client, one, candidate, fallback, commands: this.#commands };
     const attempt = new ClientAttempt(call, words, slot);
     // Other reads may be served by a local replica.
     const needsPrimary = !attempt.isRead || client.readMode === "linearizable";
     const isStarted = this.#commands.start(attempt, client.kind === "proxy" && needsPrimary);
-    return isStarted ? attempt.reply() : fallback(command, words);
+    return isStarted ? attempt.reply() : fallback(one);
   }
 
   #candidateOf(command: ItemCommand): Candidate {
@@ -71,7 +71,7 @@ export class Attempts {
 
 type Call = {
   readonly client: Client;
-  readonly command: ItemCommand;
+  readonly one: SlotCommand;
   readonly candidate: Candidate;
   readonly fallback: Fallback;
   readonly commands: BatchedCommands;
@@ -96,8 +96,8 @@ class ClientAttempt implements Attempt {
     this.words = words;
     this.slot = slot;
     this.kind = call.candidate.kind;
-    this.isRead = call.command.writes !== true;
-    this.isCounted = this.isRead || this.kind === "step";
+    this.isRead = call.one.command.writes !== true;
+    this.isCounted = call.one.command.reads;
   }
 
   reply(): MaybeAsync<Reply> {
@@ -119,16 +119,17 @@ class ClientAttempt implements Attempt {
   }
 
   declined(): void {
-    const { candidate, command, fallback } = this.#call;
+    const { candidate, one, fallback } = this.#call;
     candidate.declined();
     // A local command must take effect before the next one starts.
-    if (this.#resolve === undefined) this.#settle(fallback(command, this.words));
-    else this.#settle(Promise.resolve().then(() => fallback(command, this.words)));
+    if (this.#resolve === undefined) this.#settle(fallback(one));
+    else this.#settle(Promise.resolve().then(() => fallback(one)));
   }
 
   unknown(identity: RequestIdentity): void {
     const { client, commands } = this.#call;
-    const how = { work: commandsOf([this.words]), isRead: false, repeats: identity };
+    const work = commandsOf([this.words]);
+    const how = { work, isRead: false, repeats: identity, operations: [this.kind] };
     const repeated = Promise.resolve()
       .then(() => client.services.data.step(client, this.words[1] ?? emptyBytes, how))
       .finally(() => commands.conclude(identity));

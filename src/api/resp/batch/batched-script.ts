@@ -4,6 +4,7 @@
 import { performance } from "node:perf_hooks";
 import { malformed } from "../../../redis/commands/command.js";
 import { itemCommand } from "../../../redis/commands/item-commands.js";
+import { invoke } from "../../../redis/invoke.js";
 import { ScriptBudget, type ScriptClock } from "../../../redis/lua/budget.js";
 import { runScript } from "../../../redis/lua/run-script.js";
 import { headOf } from "../../../redis/lua/shebang.js";
@@ -21,12 +22,12 @@ const instructionsPerElement = 16;
 
 export function runBatchedScript(client: Client, items: Items, request: Args): Reply {
   const script = scriptCallOf(client, request) ?? decline();
+  items.work.charge(request.length / 2);
   const isRead = script.isRead || headOf(script.source).isRead;
   const call = (words: Args): Reply => {
     const command = itemCommand(words[0]) ?? decline();
     if (malformed(command, words) !== undefined || (isRead && command.writes)) decline();
-    items.work.charge(words.length / 2);
-    const reply = command.run(items, words);
+    const reply = invoke(items, command, words);
     return isError(reply) ? decline() : reply;
   };
   const budget = new ScriptBudget(clock, "batch");

@@ -8,6 +8,7 @@ import { bytesEqual } from "../../../base/bytes.js";
 import { Random } from "../../../base/random.js";
 import { lapsed, lapsedRead } from "../../../driver/shard/refusals.js";
 import { longStepsSince } from "../../../model/long-steps/signals.js";
+import { invoke } from "../../../redis/invoke.js";
 import { Items } from "../../../redis/types/items.js";
 import { isError, queued } from "../../../resp/reply.js";
 import type { ReplyWriter } from "../../../resp/reply-writer.js";
@@ -18,7 +19,7 @@ import type { RateLimiter } from "../../admission/rate-limiter.js";
 import { type Client, isClientCommand } from "../client.js";
 import { errorOf } from "../data.js";
 import type { Facts } from "../namespace-facts.js";
-import { mayJoin } from "../slot-pipeline.js";
+import { mayJoin } from "../shared-steps.js";
 import { runBatchedScript } from "./batched-script.js";
 import { type Operation, Operations } from "./operations.js";
 
@@ -48,7 +49,7 @@ export class CommandBatch {
   /** Answers the next requests, as far as it can. False = nothing was read or written. */
   answer(parser: RequestParser, client: Client, limiter?: RateLimiter): boolean {
     const { stats } = client.services;
-    if (client.watched.length > 0 || (stats.slowUs >= 0 && stats.slowUs < slowUsMin)) return false;
+    if (stats.slowUs >= 0 && stats.slowUs < slowUsMin) return false;
     if (this.#skips > 0) {
       this.#skips--;
       return false;
@@ -81,13 +82,15 @@ export class CommandBatch {
     const done: Operation[] = [];
     // A session has to remember what it reads.
     if (!route?.isBatched || route.readMode === "session") return done;
-    if (facts.clusterVersion < longStepsSince || facts.config.maxStepElements > 0) return done;
-    const items = new Items(this.#view, Date.now(), { random: this.#random, slice });
+    if (facts.clusterVersion < longStepsSince) return done;
+    const elementsMax = facts.config.maxStepElements;
+    const items = new Items(this.#view, Date.now(), { random: this.#random, slice, elementsMax });
     let mayRead = false;
     let mayWrite = false;
     for (let next: Operation | undefined = first; next; next = this.#operations.next(parser)) {
+      if (next.isTransaction && client.watched.length > 0) break;
       if (next.isRead) mayRead ||= client.may("read", route.name);
-      else mayWrite ||= !facts.isAnnounced && client.may("write", route.name);
+      else mayWrite ||= !facts.emitsEvents() && client.may("write", route.name);
       if (!(next.isRead ? mayRead : mayWrite)) break;
       if (limiter !== undefined && limiter.waitMs(now) > 0) break;
       if (continuesRun(done, next, facts)) {
@@ -117,8 +120,6 @@ export class CommandBatch {
       return false;
     }
     candidate.succeeded();
-    // As native requests, these writes do not count as hits or misses.
-    if (!isRead && candidate.kind !== "step") view.uncount();
     const batch = this.#batch;
     batch.count(route, candidate.kind);
     if (view.change === undefined) return true;
@@ -136,10 +137,9 @@ export class CommandBatch {
     }
     try {
       for (const { command, words } of calls) {
-        items.work.charge(words.length / 2);
         const reply = isClientCommand(command)
           ? runBatchedScript(client, items, words)
-          : command.run(items, words);
+          : invoke(items, command, words);
         if (isError(reply)) return false;
         this.#writer.reply(reply);
       }

@@ -2,7 +2,6 @@
 // served as one batch, directly from the request bytes. Hot path: bench:mix.
 
 import { lapsed, lapsedRead } from "../../../driver/shard/refusals.js";
-import { announcesCommands } from "../../../redis/key-events.js";
 import { wrongType } from "../../../redis/types/args.js";
 import { kindOf } from "../../../redis/types/collections.js";
 import { PlainCommands } from "../../../resp/plain-commands.js";
@@ -30,9 +29,6 @@ export class RespFastPath {
   readonly #guard: RespFastPathOptions["guard"];
   readonly #writer: ReplyWriter;
   readonly #commands = new PlainCommands();
-  /** The last route, and whether its writes need a step, which tells keyspace events. */
-  #route: FastPathRoute | undefined;
-  #announces = false;
   /** What the batch has answered, and what of it came last. */
   #gets = 0;
   #sets = 0;
@@ -106,7 +102,7 @@ export class RespFastPath {
       const { isSet } = commands;
       // The first command of each kind asks for all.
       if (isSet ? this.#sets === 0 : this.#gets === 0) {
-        if (!(isSet ? this.#takesSets(route) : takesGets(route))) break;
+        if (!(isSet ? takesSets(client) : takesGets(route))) break;
         if (this.#guard.mayDo(caller, isSet ? "write" : "read", name) !== undefined) break;
       }
       if (bound !== undefined && bound.waitMs(plain.now) > 0) break;
@@ -122,14 +118,6 @@ export class RespFastPath {
   #fail(command: "get" | "set", error: ErrorReply, client: Client): void {
     this.#writer.reply(error);
     client.services.stats.failedPlain(command, error);
-  }
-
-  #takesSets(route: FastPathRoute): boolean {
-    if (route !== this.#route) {
-      this.#route = route;
-      this.#announces = announcesCommands(route.record.config.keyspaceEvents);
-    }
-    return !this.#announces;
   }
 
   #get(route: FastPathRoute, client: Client): boolean {
@@ -161,4 +149,9 @@ export class RespFastPath {
 /** A session must not go back behind its own reads, so the general path notes them. */
 function takesGets({ readMode }: FastPathRoute): boolean {
   return readMode !== "session";
+}
+
+/** Only a step reports keyspace events. */
+function takesSets({ services, namespace }: Client): boolean {
+  return !services.data.options.facts.of(namespace).emitsEvents();
 }

@@ -11,7 +11,7 @@ import type { Args } from "../../../redis/types/args.js";
 import type { Client } from "../client.js";
 import { commandsOf, type DataClient, type StepAnswer } from "../data.js";
 import type { MaybeAsync } from "../maybe-async.js";
-import type { Pipelined } from "../slot-pipeline.js";
+import type { SlotCommand } from "../slot-queues.js";
 
 /** The commands of one step, and their bytes. */
 const joinedMax = 64;
@@ -32,7 +32,7 @@ export type JoinedStep = {
 export type Member = {
   readonly client: Client;
   readonly slot: Slot;
-  readonly commands: Pipelined[];
+  readonly commands: SlotCommand[];
   readonly started: (member: Member, step: JoinedStep) => void;
 };
 
@@ -79,10 +79,10 @@ export class JoinedWrites {
   }
 
   /** Call {@link prepare} first. The group starts when it is full, or after the iteration. */
-  add(member: Member, one: Pipelined): void {
+  add(member: Member, one: SlotCommand): void {
     const lane = this.#laneOf(member.slot);
     if (member.commands.push(one) === 1) lane.members.push(member);
-    lane.bytes += one.due.bytes;
+    lane.bytes += one.due?.bytes ?? 0;
     if (++lane.count === joinedMax || lane.bytes > joinedBytesMax) start(lane);
     else if (!this.#isScheduled) {
       this.#isScheduled = true;
@@ -122,12 +122,17 @@ function start(lane: Lane): void {
   const { data } = first.client.services;
   const { primaryOf, writesInWait } = data.options;
   const all: Args[] = [];
-  for (const { commands } of members) for (const { words } of commands) all.push(words);
-  const key = keysOf(command.command, command.words)[0] ?? emptyBytes;
+  for (const { commands } of members) for (const { args } of commands) all.push(args);
+  const key = keysOf(command.command, command.args)[0] ?? emptyBytes;
+  const operations = all.map(() => command.command.operation);
   const before = writesInWait();
   let answer: MaybeAsync<StepAnswer>;
   try {
-    answer = data.step(clientOf(first, members), key, { work: commandsOf(all), isRead: false });
+    answer = data.step(clientOf(first, members), key, {
+      work: commandsOf(all),
+      isRead: false,
+      operations,
+    });
   } catch (error) {
     answer = Promise.reject(error);
   }

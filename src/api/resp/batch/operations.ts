@@ -2,7 +2,7 @@
 // or complete transaction on one key. Hot path: bench:mix.
 
 import { bytesEqual } from "../../../base/bytes.js";
-import type { DataRequest } from "../../../model/data-request.js";
+import type { OperationLabel } from "../../../model/step.js";
 import { keysOf, malformed } from "../../../redis/commands/command.js";
 import { CommandIndex } from "../../../redis/commands/command-index.js";
 import type { Args } from "../../../redis/types/args.js";
@@ -11,7 +11,6 @@ import type { RequestParser } from "../../../resp/request-parser.js";
 import { allCommands } from "../all-commands.js";
 import { type Command, isClientCommand } from "../client.js";
 import { isScript } from "../commands/scripting.js";
-import { nativeKinds } from "../plain.js";
 
 const queuedMax = 16;
 const backoffMax = 255;
@@ -22,7 +21,7 @@ export class Candidate {
   /** undefined = it never runs in a batch by itself. */
   readonly command: Command | undefined;
   /** The operation label of its metrics, which must not depend on the path that it takes. */
-  readonly kind: DataRequest["kind"];
+  readonly kind: OperationLabel;
   readonly spansSlots: boolean;
   #backoff = 0;
   #skips = 0;
@@ -32,7 +31,7 @@ export class Candidate {
     const isOther = isClientCommand(command) ? !isScript(command) : command.waitMs || command.parts;
     this.command = isOther ? undefined : command;
     this.spansSlots = !isClientCommand(command) && command.spread !== undefined;
-    this.kind = nativeKinds.get(command.name) ?? "step";
+    this.kind = isClientCommand(command) ? "step" : command.operation;
   }
 
   /** Whether to try this call in a batch. */

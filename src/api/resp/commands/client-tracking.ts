@@ -119,6 +119,7 @@ async function begin(client: Client, wish: Wish): Promise<Reply> {
     own: new OwnChanges(),
     changed: [],
     caching: undefined,
+    cachesReads: wish.mode !== "optin",
     forget: (changed) => {
       const { redirect } = tracker;
       const recipient = redirect === 0 ? client : clients.get(redirect);

@@ -7,6 +7,7 @@ import type { Reply } from "../../../resp/reply.js";
 import { type Client, type ClientCommand, clientCommands } from "../client.js";
 import { viewerOf } from "../client-visibility.js";
 import type { ChannelKind } from "../push/pubsub.js";
+import { mayMatchEvents } from "../push/remote-subscribers.js";
 
 const none = emptyBytes;
 const verbs: { readonly [Kind in ChannelKind]: string } = { channel: "", pattern: "p", shard: "s" };
@@ -55,6 +56,23 @@ function telling(tells: Tells): Pick<ClientCommand, "serve" | "tells" | "isForSu
   };
 }
 
+/** Nodes generate keyspace events only for known subscribers, so the confirmation waits for that. */
+function subscribing(kind: ChannelKind): ReturnType<typeof telling> {
+  const row = telling(follow(kind));
+  const serveLater = async (client: Client, args: Args): Promise<Reply> => {
+    // The empty reply first takes its place in the output, and holds back what is pushed after it.
+    await Promise.resolve();
+    row.serve(client, args);
+    await client.services.pubsub.remote.propagated();
+    return { kind: "encoded", bytes: none };
+  };
+  const serve: ClientCommand["serve"] = (client, args) => {
+    const isForEvents = args.slice(1).some((name) => mayMatchEvents(kind, textOf(name)));
+    return isForEvents ? serveLater(client, args) : row.serve(client, args);
+  };
+  return { ...row, serve };
+}
+
 const publish =
   (isSharded: boolean) =>
   ({ services, namespace }: Client, [, channel = none, message = none]: Args) =>
@@ -83,9 +101,9 @@ const sends = { writes: true, isOvertaken: true } as const;
 const parts = { channels: -2, shardchannels: -2, numsub: -2, shardnumsub: -2, numpat: 2 };
 
 export const pubsubCommands = clientCommands("pubsub", {
-  subscribe: [-2, "Subscribes to channels.", telling(follow("channel"))],
+  subscribe: [-2, "Subscribes to channels.", subscribing("channel")],
   unsubscribe: [-1, "Unsubscribes from channels.", telling(leave("channel"))],
-  psubscribe: [-2, "Subscribes to channel patterns.", telling(follow("pattern"))],
+  psubscribe: [-2, "Subscribes to channel patterns.", subscribing("pattern")],
   punsubscribe: [-1, "Unsubscribes from channel patterns.", telling(leave("pattern"))],
   ssubscribe: [-2, "Subscribes to shard channels.", telling(follow("shard"))],
   sunsubscribe: [-1, "Unsubscribes from shard channels.", telling(leave("shard"))],

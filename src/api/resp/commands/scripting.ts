@@ -16,7 +16,7 @@ import {
 } from "../../../redis/types/args.js";
 import { type ErrorReply, errorReply, ok, type Reply } from "../../../resp/reply.js";
 import { type Client, clientCommands } from "../client.js";
-import { onlyReply } from "../data.js";
+import { cachesReads, onlyReply } from "../data.js";
 import { andThen, type MaybeAsync } from "../maybe-async.js";
 
 const none = emptyBytes;
@@ -92,7 +92,7 @@ function run(client: Client, words: Args): MaybeAsync<Reply> {
     if (borrowed === undefined) throw unsupported(crossSlot);
     if (!Array.isArray(borrowed)) return borrowed;
     const work = { kind: "script", source, sha, keys, args, isRead, home: key, borrowed } as const;
-    const how = { work, isRead, keeps: data.keepsNext(client) };
+    const how = { work, isRead, keeps: cachesReads(client) };
     return andThen(data.step(client, key, how), onlyReply);
   });
 }

@@ -8,13 +8,14 @@ import { type Client, clientCommands, type WatchedKey } from "../client.js";
 import { encodedText } from "../data.js";
 import { withCleanup } from "../maybe-async.js";
 import { runTransaction } from "../transaction-run.js";
+import { namesIn, noteFailedWatch } from "../transaction-watch.js";
 
 const execAborted = "EXECABORT Transaction discarded because of previous errors.";
 
 function multi(client: Client): Reply {
   if (client.transaction !== undefined) return errorReply("ERR MULTI calls can not be nested");
   const { database, namespace } = client;
-  client.transaction = { queued: [], selected: { database, namespace }, failed: false };
+  client.transaction = { queued: [], selected: { database, namespace }, failed: false, bytes: 0 };
   return ok;
 }
 
@@ -36,8 +37,9 @@ function exec(client: Client): Reply | Promise<Reply> {
 async function watch(client: Client, [, ...keys]: Args): Promise<Reply> {
   if (client.transaction !== undefined) return errorReply("ERR WATCH inside MULTI is not allowed");
   const { watched, namespace, services } = client;
-  const watchedKeys = new Set(
-    watched.map((one) => (one.namespace === namespace ? textOf(one.key) : "")),
+  const watchedKeys = namesIn(
+    watched.filter(({ failure }) => failure === undefined),
+    namespace,
   );
   const added = new Map<Slot, Map<string, Uint8Array>>();
   const slotOf = services.data.options.slots.slotsOf(namespace);
@@ -52,12 +54,19 @@ async function watch(client: Client, [, ...keys]: Args): Promise<Reply> {
     const fresh = [...together.values()];
     const work = { kind: "marks", keys: fresh } as const;
     const answer = await services.data.step(client, fresh[0] ?? emptyBytes, { work, isRead: true });
-    if ("kind" in answer) return answer;
+    if ("kind" in answer) {
+      noteFailedWatch(client, keys, answer.text);
+      return answer;
+    }
     for (const [at, key] of fresh.entries()) {
       marked.push({ key, namespace, mark: encodedText(answer.replies[at] ?? null) });
     }
   }
-  for (const one of marked) watched.push(one);
+  const retried = namesIn(marked, namespace);
+  const others = watched.filter(
+    (one) => one.namespace !== namespace || !retried.has(textOf(one.key)),
+  );
+  client.watched = others.concat(marked);
   return ok;
 }
 

@@ -13,7 +13,7 @@ import type { PubSub } from "./pubsub.js";
 export type NotificationsOptions = {
   readonly databases: Pick<Databases, "configOf" | "numberOf">;
   readonly slots: Pick<OneSlots, "shown">;
-  readonly pubsub: Pick<PubSub, "send">;
+  readonly pubsub: Pick<PubSub, "remote" | "send">;
 };
 
 const eventOfCause: Readonly<Record<RemovalCause, Omit<KeyEvent, "key">>> = {
@@ -40,7 +40,9 @@ export class Notifications implements RemovalListener {
   }
 
   wants(namespace: string): boolean {
-    return this.#options.databases.configOf(namespace).keyspaceEvents !== "none";
+    const { databases, pubsub } = this.#options;
+    const isEnabled = databases.configOf(namespace).keyspaceEvents !== "none";
+    return isEnabled && pubsub.remote.hasEventSubscribers();
   }
 
   removed(namespace: string, stored: Uint8Array, cause: RemovalCause): void {

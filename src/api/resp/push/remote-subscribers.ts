@@ -41,6 +41,8 @@ export type RemoteSubscribersOptions = {
   readonly map: () => ShardMap;
   /** The nodes that can be sent an update now. */
   readonly reachable: () => readonly NodeId[];
+  /** Whether all nodes propagate a subscription to keyspace notifications before confirming it. */
+  readonly confirmsSubscriptions: () => boolean;
   /** Resolves with whether the node has received it. */
   readonly send: (to: NodeId, update: CountsUpdate) => Promise<boolean>;
   readonly names: (kind: ChannelKind) => Iterable<string>;
@@ -53,7 +55,7 @@ type Outgoing = {
   readonly pair: string;
   readonly changed: Record<ChannelKind, Set<string>>;
   isFirst: boolean;
-  isInFlight: boolean;
+  inFlight: Promise<void> | undefined;
 };
 
 type Table = {
@@ -61,6 +63,7 @@ type Table = {
   readonly channel: Map<string, Counts>;
   readonly pattern: PatternIndex<Counts>;
   readonly shard: Map<string, Counts>;
+  readonly eventNames: Set<string>;
   bytes: number;
 };
 
@@ -73,13 +76,24 @@ const tableBytesMax = 32 * 1024 * 1024;
 /** Longer names are not replicated. */
 const nameLengthMax = 64 * 1024;
 
+/** Whether a subscription may receive keyspace notifications. */
+export function mayMatchEvents(kind: ChannelKind, name: string): boolean {
+  const prefix = "__key";
+  if (kind !== "pattern") return kind === "channel" && name.startsWith(prefix);
+  const [literal = ""] = name.slice(0, prefix.length).split(/[*?[\\]/);
+  return prefix.startsWith(literal);
+}
+
 export class RemoteSubscribers {
   readonly #options: RemoteSubscribersOptions;
   readonly #outgoing = new Map<NodeId, Outgoing>();
   readonly #tables = new Map<NodeId, Table>();
   #checkedAt: Instant = longAgo;
   #isScheduled = false;
-  #hasHadSubscribers = false;
+  /** The local names that may match keyspace notifications. */
+  readonly #eventNames = new Set<string>();
+  /** The result of {@link hasEventSubscribers}, for one shard map. */
+  #events: { readonly map: ShardMap; readonly areReceived: boolean } | undefined;
 
   constructor(options: RemoteSubscribersOptions) {
     this.#options = options;
@@ -87,7 +101,7 @@ export class RemoteSubscribers {
 
   /** The subscribers of a name on this node have changed. */
   changed(kind: ChannelKind, name: string): void {
-    this.#hasHadSubscribers = true;
+    this.#noteEventName(this.#eventNames, kind, name, () => this.#options.counts(kind, name));
     for (const { changed } of this.#outgoing.values()) changed[kind].add(name);
     if (this.#isScheduled) return;
     this.#isScheduled = true;
@@ -95,6 +109,37 @@ export class RemoteSubscribers {
       this.#isScheduled = false;
       this.#send();
     });
+  }
+
+  /** Whether any client in the cluster may be subscribed to keyspace notifications. */
+  hasEventSubscribers(): boolean {
+    const { self, confirmsSubscriptions } = this.#options;
+    if (this.#eventNames.size > 0 || !confirmsSubscriptions()) return true;
+    const map = this.#options.map();
+    if (this.#events?.map === map) return this.#events.areReceived;
+    const areReceived = [...map.nodes.values()].some(({ id, state, incarnation }) => {
+      if (id === self || state === "GONE") return false;
+      const table = this.#tables.get(id);
+      return table?.incarnation !== incarnation || table.eventNames.size > 0;
+    });
+    this.#events = { map, areReceived };
+    return areReceived;
+  }
+
+  /** Resolves when the reachable nodes know of all changes so far, or have failed to respond. */
+  async propagated(): Promise<void> {
+    this.#send();
+    // The update in flight may be an earlier one.
+    for (let round = 0; round < 2; round++) {
+      await Promise.all([...this.#outgoing.values()].map(({ inFlight }) => inFlight));
+    }
+  }
+
+  #noteEventName(names: Set<string>, kind: ChannelKind, name: string, counts: () => Counts): void {
+    if (!mayMatchEvents(kind, name)) return;
+    this.#events = undefined;
+    if (counts().length === 0) names.delete(`${kind} ${name}`);
+    else names.add(`${kind} ${name}`);
   }
 
   /** Notices new processes and lost updates. */
@@ -106,7 +151,6 @@ export class RemoteSubscribers {
 
   #send(): void {
     const { self, map, reachable, names } = this.#options;
-    if (!this.#hasHadSubscribers) return;
     const { nodes } = map();
     const incarnation = nodes.get(self)?.incarnation ?? 0;
     const peers = new Set(reachable());
@@ -117,7 +161,7 @@ export class RemoteSubscribers {
       if (outgoing?.pair !== pair) {
         const all = (kind: ChannelKind): Set<string> => new Set(names(kind));
         const changed = { channel: all("channel"), pattern: all("pattern"), shard: all("shard") };
-        outgoing = { pair, changed, isFirst: true, isInFlight: false };
+        outgoing = { pair, changed, isFirst: true, inFlight: undefined };
         this.#outgoing.set(node, outgoing);
       }
       this.#sendTo(node, outgoing, incarnation);
@@ -125,15 +169,14 @@ export class RemoteSubscribers {
   }
 
   #sendTo(node: NodeId, outgoing: Outgoing, incarnation: number): void {
-    if (outgoing.isInFlight || this.#outgoing.get(node) !== outgoing) return;
+    if (outgoing.inFlight || this.#outgoing.get(node) !== outgoing) return;
     const { isFirst } = outgoing;
     const rows = this.#takeRows(outgoing);
     if (rows.length === 0 && !isFirst) return;
     outgoing.isFirst = false;
-    outgoing.isInFlight = true;
     const update = { node: this.#options.self, incarnation, isFirst, rows };
-    void this.#options.send(node, update).then((hasArrived) => {
-      outgoing.isInFlight = false;
+    outgoing.inFlight = this.#options.send(node, update).then((hasArrived) => {
+      outgoing.inFlight = undefined;
       if (hasArrived) this.#sendTo(node, outgoing, incarnation);
       else this.#outgoing.delete(node);
     });
@@ -162,11 +205,13 @@ export class RemoteSubscribers {
     let table = this.#tables.get(node);
     if (table === undefined || isFirst) {
       const names = { channel: new Map(), pattern: new PatternIndex<Counts>(), shard: new Map() };
-      table = { incarnation, bytes: 0, ...names };
+      table = { incarnation, bytes: 0, eventNames: new Set(), ...names };
+      this.#events = undefined;
       this.#tables.set(node, table);
     }
     for (const row of rows) {
       const name = textOf(row.name);
+      this.#noteEventName(table.eventNames, row.of, name, () => row.counts);
       if (table[row.of].delete(name)) table.bytes -= nameBytes + name.length;
       if (row.counts.length === 0 || table.bytes > tableBytesMax) continue;
       table[row.of].set(name, row.counts);

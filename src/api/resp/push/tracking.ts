@@ -28,6 +28,8 @@ export type Tracker = {
   changed: { readonly namespace: string; readonly keys: readonly Uint8Array[] }[];
   /** The answer to the next command: CLIENT CACHING. */
   caching: boolean | undefined;
+  /** Whether it caches what its current command reads. */
+  cachesReads: boolean;
   /** Tells it to forget keys; null = everything. */
   forget(keys: readonly Uint8Array[] | null): void;
 };
@@ -67,6 +69,8 @@ export class Tracking {
   readonly #readers = new Map<string, Map<Tracker, Reading>>();
   /** Keys by the step in which they expire. */
   readonly #expiring = new Map<number, Set<string>>();
+  /** How often the feed has reported changes. */
+  #changes = 0;
   #timer: NodeJS.Timeout | undefined;
   /** Those that are told to forget everything at the end of this turn, once. */
   readonly #clearing = new Set<Tracker>();
@@ -74,8 +78,14 @@ export class Tracking {
   constructor(slots: OneSlots, feed: (consumer: TrackingConsumer) => TrackingFeed) {
     this.#slots = slots;
     this.#feed = feed({
-      changed: (changes) => this.#apply(changes),
-      missed: (hasSlot) => this.#forgetSlots(hasSlot),
+      changed: (changes) => {
+        this.#changes++;
+        this.#apply(changes);
+      },
+      missed: (hasSlot) => {
+        this.#changes++;
+        this.#forgetSlots(hasSlot);
+      },
     });
   }
 
@@ -127,32 +137,35 @@ export class Tracking {
     this.#expiring.clear();
   }
 
-  /** Whether the client keeps what its next command reads. Call it once for each command. */
-  keepsNext(tracker: Tracker): boolean {
-    const { mode, caching } = tracker;
-    tracker.caching = undefined;
-    return mode === "optin" ? caching === true : mode === "optout" ? caching !== false : true;
-  }
-
   /**
    * Call it before a client's step is sent, and the result when the reply has its place in the
    * client's queue; without an answer if it failed.
-   * @param read the keys that the client will keep
+   * @param read the keys that the step names; undefined = the client caches nothing of it
    */
   sends(
     tracker: Tracker,
     namespace: string,
-    read: readonly Uint8Array[],
+    read: readonly Uint8Array[] | undefined,
   ): (answer?: StepNews) => void {
-    const names = read.map((key) => trackedName(namespace, textOf(key)));
+    const changesBefore = this.#changes;
+    const names = (read ?? []).map((key) => trackedName(namespace, textOf(key)));
     if (tracker.mode !== "bcast") for (const name of names) this.#note(tracker, name);
     const ended = knowsOwnChanges(tracker) ? tracker.own.begin() : undefined;
     return (answer) => {
       const keeps = new Set(names);
       for (const one of answer?.seen ?? []) {
         const name = trackedName(namespace, textOf(one.key));
-        const isRead = one.isRead && keeps.delete(name);
-        if (isRead) this.#keep(tracker, name, one, answer?.record);
+        // ⚑ tracking-follows-execution
+        const isRead = one.isRead && read !== undefined;
+        if (isRead) {
+          // Nothing has watched a key whose name a script computed.
+          const mayBeMissed = !keeps.delete(name) && tracker.mode !== "bcast";
+          if (mayBeMissed) this.#note(tracker, name);
+          // `tellOwn` would notify the client before it has cached the reply.
+          const isOverwritten = answer?.isChanged && one.version === 0 && !tracker.isNoLoop;
+          const isStale = isOverwritten || (mayBeMissed && this.#changes !== changesBefore);
+          this.#keep(tracker, name, one, isStale ? undefined : answer?.record);
+        }
         // Followers of beginnings hear of changes, but not of expiry. A client that is not told of
         // its own writes may keep the values that it has written.
         const isHeld = tracker.mode === "bcast" && (isRead || tracker.isNoLoop);
@@ -189,7 +202,7 @@ export class Tracking {
     }
   }
 
-  /** The client has read a key. */
+  /** The client has read a key. @param record undefined = it must not cache the value */
   #keep(tracker: Tracker, name: string, seen: SeenKey, record: ShardRecord | undefined): void {
     const reading = this.#readers.get(name)?.get(tracker);
     const version = (seen.isNew ? (record?.sequence ?? 0) : seen.version) as Sequence;
@@ -197,7 +210,7 @@ export class Tracking {
       tracker.mode === "bcast" || (reading?.changedAt ?? Number.POSITIVE_INFINITY) <= version;
     // Later changes of this key would not be heard, or one was heard already.
     const slot = this.#slots.slotsOf(itemNameOf(name).namespace)(seen.key);
-    if (!isKnown || !this.#feed.covers(slot)) {
+    if (record === undefined || !isKnown || !this.#feed.covers(slot)) {
       this.#leave(tracker, name);
       tracker.forget([seen.key]);
     } else if (reading !== undefined) reading.version = version;
@@ -332,6 +345,13 @@ export class Tracking {
       }
     }
   }
+}
+
+/** Applies CLIENT CACHING to the command that is about to start. */
+export function applyCaching(tracker: Tracker): void {
+  const { mode, caching } = tracker;
+  tracker.cachesReads =
+    mode === "optin" ? caching === true : mode !== "optout" || caching !== false;
 }
 
 /** The message that tells a client what to forget. */

@@ -1,0 +1,157 @@
+// Runs the protocol workloads in the simulator: Redis clients send bytes to the production listener
+// of three nodes, while one fault is injected. A seed repeats its run exactly.
+
+import { Random } from "../../../src/base/random.js";
+import type { NamespaceId } from "../../../src/model/ids.js";
+import { homeSlotOf } from "../../../src/model/one-slot.js";
+import { settingsForLease } from "../../../src/model/settings.js";
+import type { Finding } from "../../protocols/checkers/finding.js";
+import { type Clock, sleep } from "../../protocols/ports.js";
+import { nth, Round } from "../../protocols/round.js";
+import {
+  type InjectedFault,
+  runRound,
+  type WorkloadName,
+  workloads,
+} from "../../protocols/run-round.js";
+import { AsyncRuntime } from "../../world/sim/async-runtime.js";
+import { SimRedis } from "../../world/sim/sim-redis.js";
+import { describe, directedKnobs } from "../directed/directed.js";
+import { Stage } from "../directed/stage.js";
+import { hashTagIn } from "../live/live-workloads.js";
+import { protocolPlanOf, type Settings } from "../live/protocols/plan.js";
+import { namespaceConfigs } from "../live/protocols/setup.js";
+import type { RunWatch, SeedReport } from "../run-seed.js";
+import { faultNames, type SimFault, type SimFaultName, simFaults } from "./faults.js";
+
+const roundMsMax = 240_000;
+/** The stage already has a namespace `small`, with a limit of its own. */
+const unlimited = { max_items: "0" };
+const valueBytesMax = 70_000;
+
+/** @param scenario one of {@link redisClientScenarios} */
+export async function runRedisClients(
+  scenario: string,
+  seed: number,
+  { print }: RunWatch = {},
+): Promise<SeedReport> {
+  const fault = faultNames.find((name) => scenario.endsWith(`:${name}`)) ?? nth(faultNames, seed);
+  const { settings } = protocolPlanOf(seed, []);
+  const knobs = {
+    ...directedKnobs(seed),
+    settings: { ...settingsForLease(settings.leaseMs), copies: 2 },
+  };
+  const stage = new Stage({ seed, knobs, print });
+  const faults = { [fault]: 1 };
+  try {
+    stage.boot();
+    const shard = setUp(stage, settings);
+    const { findings, calls } = await runClients(stage, { seed, settings, fault, shard });
+    const text = findings.flatMap(({ check, message, history }) => [
+      `${check} under ${fault}: ${message}`,
+      ...history,
+    ]);
+    const by = findings[0]?.check.split("/")[0];
+    const failure = by === undefined ? undefined : { by, message: text.join("\n    ") };
+    return { ...stage.report(failure), faults, operations: calls };
+  } catch (error) {
+    return { ...stage.report(describe(error)), faults };
+  }
+}
+
+/** Creates the namespaces, and returns the queue's shard. */
+function setUp(stage: Stage, settings: Settings): number {
+  stage.changeSettings({ journal: settings.journal });
+  for (const [name, config] of Object.entries(namespaceConfigs(settings))) {
+    const isDone = stage.admin(stage.leader(), name, (admin, options, done) => {
+      if (stage.cluster.control.newest.namespaces.has(name))
+        admin.setNamespace(
+          { name, config: { ...config, ...unlimited }, expectVersion: 0 },
+          options,
+          done,
+        );
+      else admin.createNamespace({ name, config }, options, done);
+    });
+    stage.assume(isDone, `namespace ${name} is configured`);
+  }
+  stage.runFor(500);
+  const slot = homeSlotOf(stage.cluster.control.newest.namespaces.get("jobs")?.id as NamespaceId);
+  return stage.shardWhere(({ slots }) => slots.lo <= slot && slot <= slots.hi).id;
+}
+
+type Plan = {
+  readonly seed: number;
+  readonly settings: Settings;
+  readonly fault: SimFaultName;
+  readonly shard: number;
+};
+
+async function runClients(
+  stage: Stage,
+  plan: Plan,
+): Promise<{ findings: Finding[]; calls: number }> {
+  const { seed, settings, shard } = plan;
+  const { cluster } = stage;
+  const { scheduler } = cluster;
+  const clock: Clock = {
+    now: () => scheduler.now,
+    after: (ms, fire) => {
+      const event = scheduler.after(ms, fire);
+      return () => scheduler.cancel(event);
+    },
+  };
+  using runtime = new AsyncRuntime(cluster);
+  const network = new SimRedis(cluster, runtime, settings.rateLimit ? 20_000 : undefined);
+  const shards = new Set([stage.shard(shard), ...cluster.control.newest.shards]);
+  const tags = [...shards].map(({ slots }) => hashTagIn(slots));
+  using round = new Round({
+    clock,
+    network,
+    random: new Random(seed),
+    name: "r",
+    tags,
+    valueBytesMax,
+  });
+  const running = runRound(round, {
+    inject: () => inject(stage, clock, plan),
+    // No fault here ends all replicas, so nothing may be lost.
+    storageOf: () => ({ isDurable: false, isOnDisk: () => false }),
+    workloads: Object.keys(workloads) as WorkloadName[],
+    fullCache: false,
+  });
+  return { findings: await runtime.run(running, roundMsMax), calls: round.calls };
+}
+
+async function inject(
+  stage: Stage,
+  clock: Clock,
+  { seed, settings, fault, shard }: Plan,
+): Promise<InjectedFault> {
+  const { cluster } = stage;
+  const primary = stage.primary(shard);
+  const backups = stage.shard(shard).backups.map(({ node }) => node);
+  const backup = stage.others(primary).find(({ id }) => backups.includes(id)) ?? primary;
+  const roles = { primary, backup, spare: nth(stage.others(primary, backup), 0) };
+  const random = new Random(~seed);
+  const wait = (ms: number): Promise<void> => sleep(clock, ms);
+  await wait(250 * random.float());
+  const from = stage.now;
+  stage.note(`${fault}: primary ${primary.id}, backup ${backup.id}`);
+  const run: SimFault = simFaults[fault];
+  const { victim, ...tolerance } = await run({
+    ...roles,
+    stage,
+    shard,
+    random,
+    wait,
+    leaseMs: settings.leaseMs,
+  });
+  const until = stage.now;
+  stage.note("heal");
+  cluster.network.heal();
+  cluster.bootAll();
+  // With clients running, replicas are rarely at the same position, so only the sets are checked.
+  do await wait(500);
+  while (cluster.control.newest.shards.some(({ inSync }) => inSync.length < 2));
+  return { ...tolerance, from, until, victims: victim === undefined ? [] : [victim.id] };
+}

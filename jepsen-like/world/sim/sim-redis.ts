@@ -1,0 +1,168 @@
+// The production Redis listener on every simulated node, and client sockets that carry its bytes.
+
+import { EventEmitter } from "node:events";
+import { openGuard } from "../../../src/api/admission/guard.js";
+import { RateLimiters } from "../../../src/api/admission/rate-limiter.js";
+import { encodeCommands } from "../../../src/api/http/command-request.js";
+import { RedisListener } from "../../../src/api/resp/listener.js";
+import type { Wire } from "../../../src/api/resp/wire.js";
+import type { NodeId } from "../../../src/model/ids.js";
+import type {
+  Connection,
+  ConnectionEvents,
+  Network,
+  Protocol,
+  Target,
+} from "../../protocols/ports.js";
+import { respDecoder } from "../../protocols/resp-decoder.js";
+import type { AsyncRuntime } from "./async-runtime.js";
+import type { SimCluster } from "./sim-cluster.js";
+import type { RunningNode } from "./sim-node.js";
+
+const latencyMs = 0.2;
+const chunkBytes = 64 * 1024;
+
+type Served = { readonly listener: RedisListener; readonly sockets: Set<SimSocket> };
+
+export class SimRedis implements Network {
+  readonly protocols: readonly Protocol[] = ["proxy", "cluster"];
+  readonly nodes: readonly string[];
+  readonly #cluster: SimCluster;
+  readonly #served = new Map<string, Served>();
+
+  /** @param perClient a rate limit; undefined = none */
+  constructor(cluster: SimCluster, runtime: AsyncRuntime, perClient: number | undefined) {
+    this.#cluster = cluster;
+    this.nodes = [...cluster.nodes.keys()];
+    for (const node of cluster.nodes.values()) {
+      node.onStart = (running) => {
+        runtime.adopt(running);
+        this.#served.set(node.id, { listener: listenerOf(running, perClient), sockets: new Set() });
+      };
+      if (node.running !== undefined) node.onStart(node.running);
+      node.onEnd(() => {
+        for (const socket of this.#served.get(node.id)?.sockets ?? []) socket.destroy();
+      });
+    }
+  }
+
+  nodeAt(address: string): string | undefined {
+    return address.split(":")[0];
+  }
+
+  connect({ node, protocol }: Target, events: ConnectionEvents): Connection {
+    const { scheduler, nodes, random } = this.#cluster;
+    const running = nodes.get(node as NodeId)?.running;
+    const served = this.#served.get(node);
+    if (running === undefined || served === undefined) {
+      scheduler.after(latencyMs, () => events.closed());
+      return { send: () => undefined, close: () => undefined };
+    }
+    const socket = new SimSocket(this.#cluster, running, events);
+    served.sockets.add(socket);
+    socket.once("close", () => served.sockets.delete(socket));
+    socket.toNode(() =>
+      served.listener.serve(socket, protocol === "cluster" ? protocol : "proxy", node),
+    );
+    return {
+      send: (commands) => {
+        const bytes = encodeCommands(commands.map((command) => command.map(String)));
+        for (let at = 0; at < bytes.length; ) {
+          const length = random.chance(0.2) ? random.between(1, bytes.length) : chunkBytes;
+          socket.receive(bytes.subarray(at, at + length));
+          at += length;
+        }
+      },
+      close: () => socket.hangUp(),
+    };
+  }
+}
+
+function listenerOf(
+  { driver, services, clock }: RunningNode,
+  perClient: number | undefined,
+): RedisListener {
+  const { data, slots, batched, backend, cacheFor, fastPathFor } = services;
+  return new RedisListener({
+    ...data,
+    node: driver,
+    slots,
+    batched,
+    clock,
+    cache: cacheFor("redis"),
+    plain: fastPathFor("redis"),
+    statistics: backend.statistics,
+    admin: backend.admin,
+    guard: openGuard,
+    bounds: new RateLimiters({ perClient, perUser: undefined }, clock),
+    logger: {
+      ...{ debug: () => undefined, info: () => undefined, warn: () => undefined },
+      error: (message, fields) => {
+        // A promise handler would swallow it.
+        driver.options.ports.timers.soon(() => {
+          throw new Error(`${message}: ${JSON.stringify(fields)}`);
+        });
+      },
+    },
+    version: "0.0.0",
+    advertised: `${driver.self}:6379`,
+    isReady: () => true,
+  });
+}
+
+/** The node's end of a TCP connection. Its buffers have no limit. */
+class SimSocket extends EventEmitter implements Wire {
+  readonly writableLength = 0;
+  destroyed = false;
+  readonly #cluster: SimCluster;
+  readonly #node: RunningNode;
+  readonly #events: ConnectionEvents;
+  readonly #decode: (chunk: Uint8Array) => void;
+  #hasHungUp = false;
+
+  constructor(cluster: SimCluster, node: RunningNode, events: ConnectionEvents) {
+    super();
+    this.#cluster = cluster;
+    this.#node = node;
+    this.#events = events;
+    this.#decode = respDecoder(events);
+  }
+
+  toNode(work: () => void): void {
+    this.#cluster.scheduler.after(latencyMs, () => this.#node.process.run("client", work));
+  }
+
+  receive(chunk: Uint8Array): void {
+    this.toNode(() => this.destroyed || this.emit("data", chunk));
+  }
+
+  hangUp(): void {
+    this.#hasHungUp = true;
+    this.toNode(() => this.destroyed || this.emit("end"));
+  }
+
+  write(bytes: Uint8Array): boolean {
+    const copy = new Uint8Array(bytes);
+    // The client's kernel answers with a reset.
+    if (this.#hasHungUp) this.toNode(() => this.destroy());
+    else this.#cluster.scheduler.after(latencyMs, () => this.#decode(copy));
+    return true;
+  }
+
+  end(done: () => void): void {
+    this.destroy();
+    this.#node.process.soon(done);
+  }
+
+  destroy(): void {
+    if (this.destroyed) return;
+    this.destroyed = true;
+    this.#node.process.soon(() => this.emit("close"));
+    this.#cluster.scheduler.after(latencyMs, () => this.#events.closed());
+  }
+
+  /** The connection keeps what arrives in the meantime. */
+  pause(): void {}
+
+  resume(): void {}
+}

@@ -1,0 +1,387 @@
+// Takes one connection's data commands from admission to their replies:
+//
+//   1. split    a command on several slots becomes one part for each (spread.ts)
+//   2. order    a command waits while its slot is busy (slot-queues.ts)
+//   3. group    neighbours on a slot share a step (shared-steps.ts, batch/joined-writes.ts)
+//   4. execute  in a batch, as a native request or as a step, on whichever node has the slot
+//   5. complete the reply takes its place in the connection's output
+//
+// Hot path: bench:mix.
+
+import { emptyBytes } from "../../base/bytes.js";
+import type { Slot } from "../../model/ids.js";
+import type { Logger } from "../../ports/logger.js";
+import { type ItemCommand, keysOf } from "../../redis/commands/command.js";
+import type { Args } from "../../redis/types/args.js";
+import { crossSlot, upper } from "../../redis/types/args.js";
+import type { Reply } from "../../resp/reply.js";
+import { errorReply } from "../../resp/reply.js";
+import { failureReply } from "./admission.js";
+import { type Attempts, mayAttempt } from "./batch/attempts.js";
+import type { JoinedStep, JoinedWrites, Member } from "./batch/joined-writes.js";
+import type { Client, Command } from "./client.js";
+import type { StepAnswer } from "./data.js";
+import type { MaybeAsync } from "./maybe-async.js";
+import type { Facts } from "./namespace-facts.js";
+import { isNativeDelete, runNative } from "./plain.js";
+import type { Due } from "./replies-due.js";
+import { isUnorderedRead, mayJoin, refusalsOfOne, sharedLength } from "./shared-steps.js";
+import { type SlotCommand, SlotQueues } from "./slot-queues.js";
+import { runShares, type Share, sharesOf } from "./spread.js";
+
+/** What the pipeline needs from its connection. */
+export type Replies = {
+  /** Whether its commands must take effect in their order. */
+  readonly isOrdered: boolean;
+  readonly logger: Logger;
+  /** Reserves a place for the reply to the current request. */
+  readonly open: () => Due;
+  /** @param due undefined = it is the current request */
+  readonly complete: (due: Due | undefined, reply: Reply) => void;
+  /** Whether a command may start whose reply may be large. */
+  readonly hasRoomFor: (due: Due) => boolean;
+  /** Whether commands that have not started are to be dropped. */
+  readonly isAborted: () => boolean;
+  readonly destroy: () => void;
+  /** Lets the connection continue. */
+  readonly wake: () => void;
+  /** Whether further requests have arrived behind the current one. */
+  readonly hasMore: () => boolean;
+};
+
+/** What the connections of a node share. */
+export type PipelineParts = { readonly attempts: Attempts; readonly joins: JoinedWrites };
+
+/** A longer command gains little from sharing a step with other clients, and would delay them. */
+const joinedArgsMax = 32;
+const dropped = errorReply("ERR the connection was closed");
+
+export class CommandPipeline {
+  readonly #client: Client;
+  readonly #parts: PipelineParts;
+  readonly #replies: Replies;
+  readonly #queues: SlotQueues;
+  /** Consecutive writes to one local slot that become one step. */
+  #joined: Member | undefined;
+  /** The slot of the last command, and how many commands before it had the same one. */
+  #lastSlot: Slot | undefined;
+  #repeats = 0;
+  /** The slots that a command on many slots will reach in its later rounds. */
+  readonly #reserved = new Set<Slot>();
+  /** Writes that have taken effect, and wait for replicas. */
+  #unacknowledged = 0;
+
+  constructor(client: Client, parts: PipelineParts, replies: Replies) {
+    this.#parts = parts;
+    this.#client = client;
+    this.#replies = replies;
+    this.#queues = new SlotQueues({
+      start: (queue) => this.#startQueued(queue),
+      mayStart: ({ due }) => due === undefined || replies.isAborted() || replies.hasRoomFor(due),
+      wake: replies.wake,
+      fail: this.#abandon,
+    });
+  }
+
+  /** Whether any command may still be evaluated. */
+  get isBusy(): boolean {
+    return !this.#queues.isEmpty || this.#reserved.size > 0;
+  }
+
+  /** Whether a command that this node serves itself has to wait for earlier data commands. */
+  holdsUp(command: Command, args: Args): boolean {
+    if (!this.#replies.isOrdered) return false;
+    // Subscribers react by reading, perhaps from a replica or after a failover.
+    // ⚑ publish-follows-writes
+    if (command.group === "pubsub" && this.#unacknowledged > 0) return true;
+    return this.isBusy && !isStateless(command, args);
+  }
+
+  /** Runs a data command. False = earlier ones have to end first. */
+  run(command: ItemCommand, args: Args): boolean {
+    const facts = this.#facts();
+    const keys = keysOf(command, args);
+    const slot = facts.slotOf(keys[0] ?? emptyBytes);
+    if (keys.length > 1 && keys.some((key) => facts.slotOf(key) !== slot)) {
+      return this.#split(command, args, sharesOf(command, args, facts.slotOf));
+    }
+    this.#repeats = slot === this.#lastSlot ? this.#repeats + 1 : 0;
+    this.#lastSlot = slot;
+    const key = keys.length === 1 && args.length <= joinedArgsMax ? keys[0] : undefined;
+    const joins = keys.length > 0 && this.#mayJoin(command, key, slot, facts);
+    if (!joins || this.#joined?.slot !== slot) this.#startJoined();
+    if (joins) this.#parts.joins.prepare(this.#client, slot, key);
+    if (this.#mustWait(slot)) return false;
+    const one = slotCommand(command, args, slot, this.#client.tracker?.cachesReads, false);
+    if (this.#queues.isBusy(slot) || this.#mayGetCompany(slot)) {
+      one.due = this.#replies.open();
+      this.#queues.add(one);
+    } else if (joins) {
+      one.due = this.#replies.open();
+      this.#joined ??= { client: this.#client, slot, commands: [], started: this.#joinStarted };
+      this.#parts.joins.add(this.#joined, one);
+    } else this.#hold(slot, this.#start(one));
+    return true;
+  }
+
+  /** Starts everything that can start. Call it before any other kind of command. */
+  flushAll(): void {
+    this.#startJoined();
+    this.flush();
+  }
+
+  /** The same, except that local writes still wait for those of other connections. */
+  flush(): void {
+    this.#queues.flush();
+  }
+
+  #facts(): Facts {
+    return this.#client.services.data.options.facts.of(this.#client.namespace);
+  }
+
+  #isLocal(slot: Slot): boolean {
+    return this.#client.services.data.options.direct.leads(slot);
+  }
+
+  #mustWait(slot: Slot): boolean {
+    return this.#queues.isFull(slot) || (this.#reserved.size > 0 && this.#reserved.has(slot));
+  }
+
+  /** Whether later commands in the input could share a round trip with this one. */
+  #mayGetCompany(slot: Slot): boolean {
+    const { isOrdered, hasMore } = this.#replies;
+    return isOrdered && this.#client.kind === "proxy" && hasMore() && !this.#isLocal(slot);
+  }
+
+  #hold(slot: Slot, running: Promise<unknown> | undefined): void {
+    if (running !== undefined && this.#replies.isOrdered) this.#queues.hold(slot, running);
+  }
+
+  #split(command: ItemCommand, args: Args, shares: readonly Share[]): boolean {
+    this.#lastSlot = undefined;
+    this.#startJoined();
+    if (shares.some(({ slot }) => this.#mustWait(slot))) return false;
+    const { kind, namespace, tracker, services } = this.#client;
+    const { open, complete, isOrdered, logger } = this.#replies;
+    const isTracked = tracker?.cachesReads;
+    const parts: SlotCommand[] = [];
+    let due: Due | undefined;
+    const runPart = (own: Args, slot: Slot): MaybeAsync<Reply> => {
+      const part = slotCommand(command, own, slot, isTracked, true);
+      part.due = due;
+      parts.push(part);
+      if (due !== undefined && this.#reserved.delete(slot)) this.#replies.wake();
+      return this.#runPart(part);
+    };
+    let reply: MaybeAsync<Reply> = errorReply(crossSlot);
+    try {
+      if (kind === "proxy" && command.spread !== undefined) {
+        services.data.checkArguments(namespace, command, args);
+        reply = runShares(command, args, shares, runPart);
+      }
+    } catch (error) {
+      reply = failureReply(error, command.name, logger);
+    }
+    if (!(reply instanceof Promise)) {
+      complete(undefined, reply);
+      return true;
+    }
+    due = open();
+    for (const part of parts) part.due = due;
+    if (isOrdered) for (const { slot } of shares.slice(parts.length)) this.#reserved.add(slot);
+    const finish = (whole: Reply): void => {
+      for (const { slot } of shares.slice(parts.length)) this.#reserved.delete(slot);
+      complete(due, whole);
+    };
+    reply.then(finish).catch(this.#abandon);
+    return true;
+  }
+
+  #runPart(part: SlotCommand): MaybeAsync<Reply> {
+    let early: Reply | undefined;
+    part.resolve = (reply) => {
+      early = reply;
+    };
+    if (this.#queues.isBusy(part.slot)) this.#queues.add(part);
+    else this.#hold(part.slot, this.#start(part));
+    if (early !== undefined) return early;
+    return new Promise((resolve) => {
+      part.resolve = resolve;
+    });
+  }
+
+  /** @param key undefined = the command may not share a step with other connections */
+  #mayJoin(command: ItemCommand, key: Uint8Array | undefined, slot: Slot, facts: Facts): boolean {
+    const client = this.#client;
+    if (!mayJoin(command, facts) || !this.#replies.isOrdered) return false;
+    if (this.#queues.isBusy(slot) || this.#mustWait(slot)) return false;
+    if (client.tracker !== undefined || client.isImporter) return false;
+    if (this.#joined?.slot === slot) return this.#isLocal(slot);
+    const isShared = key !== undefined && this.#parts.joins.isContended(slot, key, client);
+    if (!isShared && !(this.#repeats > 1 && this.#replies.hasMore())) return false;
+    const { direct, primaryOf } = client.services.data.options;
+    // Blocked clients must be served between two commands.
+    return direct.leads(slot) && primaryOf(slot)?.hasBlockedClients === false;
+  }
+
+  #startJoined(): void {
+    if (this.#joined !== undefined) this.#parts.joins.startWith(this.#joined);
+  }
+
+  readonly #joinStarted = ({ slot, commands }: Member, step: JoinedStep): void => {
+    this.#joined = undefined;
+    const { answer, from, isApplied } = step;
+    const queue: SlotCommand[] = [];
+    const finish = (ended: StepAnswer): void => this.#completeShared(commands, ended, queue, from);
+    if (!(answer instanceof Promise)) {
+      finish(answer);
+      if (queue.length > 0) this.#queues.hold(slot, Promise.resolve(), queue);
+    } else if (isApplied) this.#awaitReplicas(answer.then(finish));
+    else this.#queues.hold(slot, answer.then(finish), queue);
+  };
+
+  #startQueued(queue: SlotCommand[]): Promise<unknown> | undefined {
+    const [client, facts, first] = [this.#client, this.#facts(), queue[0] as SlotCommand];
+    if (this.#replies.isAborted()) {
+      for (const one of queue.splice(0)) this.#complete(one, dropped);
+      return undefined;
+    }
+    if (isUnorderedRead(first, client, facts)) {
+      const end = queue.findIndex((one) => !isUnorderedRead(one, client, facts));
+      return Promise.all(
+        queue.splice(0, end < 0 ? queue.length : end).map((one) => this.#start(one)),
+      );
+    }
+    const isShared = queue.length > 1 && client.kind === "proxy" && !this.#isLocal(first.slot);
+    const commands = queue.splice(0, isShared ? sharedLength(queue, client, facts) : 1);
+    if (commands.length === 1) return this.#start(first);
+    const [key = emptyBytes] = keysOf(first.command, first.args);
+    const answer = client.services.data.step(client, key, {
+      work: { kind: "pipeline", commands: commands.map(({ args }) => args) },
+      isRead: first.command.writes !== true,
+      keeps: first.isTracked,
+      operations: commands.map(({ command }) => command.operation),
+    });
+    return Promise.resolve(answer).then((ended) => this.#completeShared(commands, ended, queue));
+  }
+
+  /** Starts one command. Returns a promise if it may still be evaluated, or evaluated again. */
+  #start(one: SlotCommand): Promise<void> | undefined {
+    const { command, slot } = one;
+    const facts = this.#facts();
+    const { primaryOf, writesInWait } = this.#client.services.data.options;
+    const before = writesInWait();
+    const wasLocal = this.#isLocal(slot);
+    let reply: MaybeAsync<Reply>;
+    try {
+      reply = this.#execute(one, facts);
+    } catch (error) {
+      reply = failureReply(error, command.name, this.#replies.logger);
+    }
+    if (!(reply instanceof Promise)) {
+      this.#complete(one, reply);
+      return undefined;
+    }
+    if (!one.isPart) one.due ??= this.#replies.open();
+    const running = reply.then(
+      (late) => this.#complete(one, late),
+      (error) => this.#complete(one, failureReply(error, command.name, this.#replies.logger)),
+    );
+    // ⚑ repeatable-holds-slot
+    const isRepeatable = command.writes !== true || isNativeDelete(command, facts);
+    if (isRepeatable || !wasLocal || facts.isUnused || facts.isRelayed) return running;
+    // It may be waiting for the lease, for eviction or for a long operation.
+    if (writesInWait() !== before || primaryOf(slot)?.mayServe() !== true) return running;
+    this.#awaitReplicas(running);
+    return undefined;
+  }
+
+  /** A local write has no identity and is never repeated, so later commands need not wait. */
+  #awaitReplicas(write: Promise<void>): void {
+    this.#unacknowledged++;
+    write.then(this.#acknowledged, this.#abandon);
+  }
+
+  readonly #acknowledged = (): void => {
+    if (--this.#unacknowledged === 0) this.#replies.wake();
+  };
+
+  #execute(one: SlotCommand, facts: Facts): MaybeAsync<Reply> {
+    const { command, args } = one;
+    const client = this.#client;
+    // Only an ordered connection still has the same database when a command falls back.
+    if (this.#replies.isOrdered && mayAttempt(client, command, facts)) {
+      const keys = keysOf(command, args);
+      if (keys.length === 1 && keys[0] === args[1]) {
+        return this.#parts.attempts.run(client, one, this.#request);
+      }
+    }
+    return this.#request(one);
+  }
+
+  /** Runs a command as a native request if there is one, and otherwise as a step. */
+  readonly #request = ({ command, args, isPart, isTracked }: SlotCommand): MaybeAsync<Reply> => {
+    const client = this.#client;
+    const native = isPart ? undefined : runNative(client, command, args, this.#facts());
+    if (native !== undefined) return native;
+    return client.services.data.run(client, command, args, { isTracked });
+  };
+
+  /** Completes the commands that a shared step has run, and puts the others back in their queue. */
+  #completeShared(
+    commands: readonly SlotCommand[],
+    answer: StepAnswer,
+    queue: SlotCommand[],
+    from = 0,
+  ): void {
+    let done = 0;
+    if (!("kind" in answer)) {
+      for (const one of commands.slice(0, answer.replies.length - from)) {
+        this.#complete(one, answer.replies[from + done++] ?? null);
+      }
+      if (done === 0 && commands[0] !== undefined) commands[0].isAlone = true;
+    } else if (refusalsOfOne.has(answer.code)) {
+      for (const one of commands) one.isAlone = true;
+    } else {
+      for (const one of commands) this.#complete(one, answer);
+      return;
+    }
+    if (done < commands.length) queue.unshift(...commands.slice(done));
+  }
+
+  #complete({ due, resolve }: SlotCommand, reply: Reply): void {
+    if (resolve === undefined) this.#replies.complete(due, reply);
+    else resolve(reply);
+  }
+
+  /** After an internal error, it is unknown which commands have run. */
+  readonly #abandon = (error: unknown): void => {
+    failureReply(error, this.#client.lastCommand, this.#replies.logger);
+    this.#replies.destroy();
+  };
+}
+
+function slotCommand(
+  command: ItemCommand,
+  args: Args,
+  slot: Slot,
+  cachesReads: boolean | undefined,
+  isPart: boolean,
+): SlotCommand {
+  const isTracked = cachesReads === true && command.writes !== true;
+  return {
+    command,
+    args,
+    slot,
+    isTracked,
+    isPart,
+    due: undefined,
+    resolve: undefined,
+    isAlone: false,
+  };
+}
+
+/** Whether a command changes nothing about the connection that a queued command still reads. */
+function isStateless({ name }: Command, args: Args): boolean {
+  return name === "ping" || name === "echo" || (name === "client" && upper(args[1]) === "CACHING");
+}

@@ -1,0 +1,82 @@
+// Decides which consecutive commands on one slot may share an atomic operation (step), and with it
+// a round trip and a replication record (PROTOCOL §16).
+
+import type { ErrorCode } from "../../model/cache-error.js";
+import type { CommandGroup, ItemCommand } from "../../redis/commands/command.js";
+import { mayShareStep } from "../../redis/pipeline-step.js";
+import type { Client } from "./client.js";
+import type { Facts } from "./namespace-facts.js";
+import type { SlotCommand } from "./slot-queues.js";
+
+/** Commands of one step, and their bytes: the primary serves nobody else meanwhile. */
+const writesMax = 128;
+const readsMax = 512;
+const stepBytesMax = 256 * 1024;
+/** The cluster version from which on a step may be a pipeline. */
+const pipelinesSince = 3;
+
+/** Refusals that one command of a step may have caused. The step has had no effect. */
+export const refusalsOfOne: ReadonlySet<ErrorCode | undefined> = new Set([
+  "INVALID_ARGUMENT",
+  "KEY_TOO_LARGE",
+  "ITEM_TOO_LARGE",
+  "OUT_OF_MEMORY",
+  "ORIGIN_BUSY",
+  "NOT_ENOUGH_REPLICAS",
+] as const);
+
+const collectionGroups: ReadonlySet<CommandGroup> = new Set([
+  "hash",
+  "set",
+  "list",
+  "sorted-set",
+  "stream",
+  "geo",
+  "bitmap",
+  "hyperloglog",
+]);
+
+/**
+ * Whether a command on a local slot may share a step with its neighbours. A record has only the
+ * last change of a key, so commands that invalidate keys may not, and neither may any where an
+ * overwrite has another write concern than a first write.
+ */
+export function mayJoin({ writes, waitMs, group }: ItemCommand, facts: Facts): boolean {
+  if (writes !== true || waitMs !== undefined || !collectionGroups.has(group)) return false;
+  const { emitsEvents, isImported, isUnused, config } = facts;
+  return !emitsEvents() && !isImported && !isUnused && config.writeConcern !== "coherent";
+}
+
+/**
+ * Whether a read need not keep its order relative to other reads: a replica, an origin's loader or
+ * an import's source may serve it, or no step can carry several.
+ */
+export function isUnorderedRead({ command }: SlotCommand, client: Client, facts: Facts): boolean {
+  if (command.writes === true) return false;
+  if (command.operation === "get" && facts.config.origin === "read_through") return true;
+  return client.readMode !== "linearizable" || !hasPipelines(facts);
+}
+
+/** How many commands at the head of a remote slot's queue may share a step. */
+export function sharedLength(queue: readonly SlotCommand[], client: Client, facts: Facts): number {
+  const first = queue[0];
+  if (first === undefined || queue.length === 1 || !hasPipelines(facts)) return 1;
+  const isWrite = first.command.writes === true;
+  // Events and tracked keys would make the result too large for its record.
+  if (isWrite && (facts.emitsEvents() || client.tracker !== undefined || client.isImporter))
+    return 1;
+  let bytes = 0;
+  const end = queue.findIndex((one, at) => {
+    const { command, args, isAlone, isTracked } = one;
+    for (const arg of args) bytes += arg.length;
+    if (at === (isWrite ? writesMax : readsMax) || bytes > stepBytesMax || isAlone) return true;
+    if (isUnorderedRead(one, client, facts)) return true;
+    if (isWrite) return !mayShareStep(command, args);
+    return command.writes === true || isTracked !== first.isTracked;
+  });
+  return end < 0 ? queue.length : Math.max(1, end);
+}
+
+function hasPipelines({ clusterVersion, isRelayed, isUnused }: Facts): boolean {
+  return clusterVersion >= pipelinesSince && !isRelayed && !isUnused;
+}

@@ -1,0 +1,117 @@
+// Orders one connection's data commands (PROTOCOL §16). Those that find their slot busy queue up,
+// and then travel together. Hot path: bench:mix.
+//
+// Invariant: a command starts only when no earlier one on its slot can be evaluated again. Requests
+// are retried independently, so that holds for reads too.
+
+import type { Slot } from "../../model/ids.js";
+import type { ItemCommand } from "../../redis/commands/command.js";
+import type { Args } from "../../redis/types/args.js";
+import type { Reply } from "../../resp/reply.js";
+import type { Due } from "./replies-due.js";
+
+/** A command whose keys are in one slot, or one slot's part of a command. */
+export type SlotCommand = {
+  readonly command: ItemCommand;
+  readonly args: Args;
+  readonly slot: Slot;
+  /** Whether the client caches what it reads. */
+  readonly isTracked: boolean;
+  /** Whether its reply is merged with others, and so must be encoded. */
+  readonly isPart: boolean;
+  /** The place of its request's reply; undefined = that request is still being started. */
+  due: Due | undefined;
+  /** Takes the reply of a part. */
+  resolve: ((reply: Reply) => void) | undefined;
+  /** Whether a step that it shared was rejected, or left it out. */
+  isAlone: boolean;
+};
+
+export type QueueHost = {
+  /**
+   * Starts the first commands of a slot's queue and removes them from it. Returns a promise if later
+   * ones have to wait; commands may be put back until it resolves.
+   */
+  start(queue: SlotCommand[]): Promise<unknown> | undefined;
+  /** Whether the client has read enough replies for this command to start. */
+  mayStart(next: SlotCommand): boolean;
+  /** A queue has become shorter, or a slot free. */
+  wake(): void;
+  fail(error: unknown): void;
+};
+
+/** If the slot moves to this node, a whole queue runs in one turn. */
+const queuedMax = 1024;
+
+export class SlotQueues {
+  readonly #host: QueueHost;
+  /** The busy slots. An empty Map is dropped, since an old one keeps its garbage alive. */
+  #queues: Map<Slot, SlotCommand[]> | undefined;
+  /** Busy slots with nothing in flight. */
+  #unstarted: Slot[] = [];
+
+  constructor(host: QueueHost) {
+    this.#host = host;
+  }
+
+  get isEmpty(): boolean {
+    return this.#queues === undefined;
+  }
+
+  isBusy(slot: Slot): boolean {
+    return this.#queues?.has(slot) === true;
+  }
+
+  isFull(slot: Slot): boolean {
+    return (this.#queues?.get(slot)?.length ?? 0) >= queuedMax;
+  }
+
+  /** On a free slot, the command waits for {@link flush}, so that others can join it. */
+  add(one: SlotCommand): void {
+    this.#queues ??= new Map();
+    const queue = this.#queues.get(one.slot);
+    if (queue !== undefined) queue.push(one);
+    else {
+      this.#queues.set(one.slot, [one]);
+      this.#unstarted.push(one.slot);
+    }
+  }
+
+  /** Keeps a free slot busy until a request that is already running has ended. */
+  hold(slot: Slot, request: Promise<unknown>, queue: SlotCommand[] = []): void {
+    this.#queues ??= new Map();
+    this.#queues.set(slot, queue);
+    request.then(() => this.#advance(slot), this.#host.fail);
+  }
+
+  /** Call it when reading pauses, and when the client has read replies. */
+  flush(): void {
+    const slots = this.#unstarted;
+    if (slots.length === 0) return;
+    this.#unstarted = [];
+    for (const slot of slots) this.#advance(slot);
+  }
+
+  #advance(slot: Slot): void {
+    const queue = this.#queues?.get(slot) ?? [];
+    try {
+      for (let next = queue[0]; next !== undefined; next = queue[0]) {
+        if (!this.#host.mayStart(next)) {
+          this.#unstarted.push(slot);
+          return;
+        }
+        const running = this.#host.start(queue);
+        // ⚑ slot-has-one-request
+        if (running !== undefined) {
+          this.hold(slot, running, queue);
+          return;
+        }
+      }
+    } catch (error) {
+      this.#host.fail(error);
+    }
+    this.#queues?.delete(slot);
+    if (this.#queues?.size === 0) this.#queues = undefined;
+    this.#host.wake();
+  }
+}

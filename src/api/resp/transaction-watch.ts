@@ -1,0 +1,125 @@
+// The rules that make WATCH fail closed.
+//
+// Invariant: every write to a watched key is in the atomic operation (step) that checks the watched
+// keys. If that is impossible, or WATCH has failed, nothing of the transaction runs.
+
+import { keysOf } from "../../redis/commands/command.js";
+import { type Args, textOf } from "../../redis/types/args.js";
+import { type ErrorReply, errorReply } from "../../resp/reply.js";
+import { type Client, isClientCommand, type Queued, type WatchedKey } from "./client.js";
+import { isScript } from "./commands/scripting.js";
+import { isBarrier, type Piece, type SlotStep, type Stage } from "./transaction-plan.js";
+
+export const notAtomic = errorReply(
+  "EXECABORT Transaction discarded because its writes to watched keys cannot run as one atomic " +
+    "operation; put them first, and declare the keys of scripts",
+);
+
+/** Commands that change the watched keys of their own transaction. */
+const invalidating = new Set(["flushdb", "flushall", "holdfast.invalidate"]);
+
+/** Remembers a failed WATCH, since a pipelining client sends its transaction regardless. */
+export function noteFailedWatch(client: Client, keys: Args, failure: string): void {
+  const { namespace, watched } = client;
+  const known = namesIn(watched, namespace);
+  for (const key of keys) {
+    if (!known.has(textOf(key))) watched.push({ key: key.slice(), namespace, mark: "", failure });
+  }
+}
+
+export function namesIn(watched: readonly WatchedKey[], namespace: string): Set<string> {
+  return new Set(
+    watched.filter((one) => one.namespace === namespace).map(({ key }) => textOf(key)),
+  );
+}
+
+/** The reply of EXEC after a failed WATCH; undefined = none concerns the transaction. */
+export function failedWatchError(
+  client: Client,
+  queued: readonly Queued[],
+  watched: readonly WatchedKey[],
+): ErrorReply | undefined {
+  const { data } = client.services;
+  for (const { key, namespace, failure } of watched) {
+    if (failure === undefined) continue;
+    if (!failure.startsWith("MOVED ")) {
+      return errorReply(`EXECABORT Transaction discarded because WATCH failed: ${failure}`);
+    }
+    // A redirected client returns this connection to its pool without UNWATCH.
+    const slotOf = data.options.slots.slotsOf(namespace);
+    const slots = queued.flatMap(({ command, words }) => keysOf(command, words).map(slotOf));
+    if (slots.includes(slotOf(key))) return errorReply(failure);
+  }
+  return undefined;
+}
+
+/** Where a transaction checks its watched keys. */
+export class WatchGuard {
+  readonly watched: readonly WatchedKey[];
+  /** The step that checks them atomically; undefined = they are checked beforehand. */
+  readonly step: SlotStep | undefined;
+  /** Whether that step may run before everything else. */
+  readonly isFirst: boolean = false;
+  readonly #client: Client;
+  readonly #stages: readonly Stage[];
+  /** Both are prefixed with the namespace. */
+  readonly #keys: ReadonlySet<string>;
+  readonly #slots: ReadonlySet<string>;
+
+  constructor(client: Client, stages: readonly Stage[], watched: readonly WatchedKey[]) {
+    this.watched = watched;
+    this.#client = client;
+    this.#stages = stages;
+    this.#keys = new Set(watched.map(({ namespace, key }) => `${namespace} ${textOf(key)}`));
+    this.#slots = new Set(watched.map(({ namespace, key }) => this.#slotName(namespace, key)));
+    const isWatched = ({ namespace, slot }: SlotStep): boolean =>
+      this.#slots.has(`${namespace} ${slot}`);
+    let isFirst = true;
+    for (const stage of this.#slots.size === 1 ? stages : []) {
+      this.step = "steps" in stage ? stage.steps.find(isWatched) : undefined;
+      this.isFirst = isFirst && this.step !== undefined;
+      if (this.step !== undefined) break;
+      if ("single" in stage && invalidating.has(stage.single.command.name)) break;
+      isFirst &&= !isBarrier(stage);
+    }
+  }
+
+  /** Whether nothing outside its step may write a watched key. */
+  get isAtomic(): boolean {
+    // ⚑ watched-writes-are-atomic
+    const isExposed = this.#stages.some((stage) =>
+      "single" in stage
+        ? this.mayWrite(stage.single.namespace, [stage.single])
+        : stage.steps.some(
+            (step) => step !== this.step && this.mayWrite(step.namespace, step.pieces),
+          ),
+    );
+    return !isExposed;
+  }
+
+  /** Whether any of these commands may write a watched key. */
+  mayWrite(namespace: string, commands: readonly Pick<Piece, "command" | "words">[]): boolean {
+    if (this.watched.length === 0) return false;
+    return commands.some(({ command, words }) => {
+      if (command.writes !== true) return false;
+      const keys = keysOf(command, words);
+      if (!isClientCommand(command)) {
+        // SORT and GEORADIUS name their destination in an option.
+        const stored = words.filter((_, at) => /^STORE(DIST)?$/.test(optionOf(words[at - 1])));
+        return [...keys, ...stored].some((key) => this.#keys.has(`${namespace} ${textOf(key)}`));
+      }
+      if (!isScript(command)) return false;
+      // A script may write any key of its slot, and without keys it chooses the slot.
+      if (!keys[0]?.length) return this.watched.some((one) => one.namespace === namespace);
+      return this.#slots.has(this.#slotName(namespace, keys[0]));
+    });
+  }
+
+  #slotName(namespace: string, key: Uint8Array): string {
+    return `${namespace} ${this.#client.services.data.options.slots.slotsOf(namespace)(key)}`;
+  }
+}
+
+function optionOf(arg: Uint8Array | undefined): string {
+  return arg === undefined || arg.length > 16 ? "" : textOf(arg).toUpperCase();
+}

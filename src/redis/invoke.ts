@@ -1,0 +1,24 @@
+// The only place that calls the handler of a Redis data command. Hot path: bench:mix.
+
+import { errorReply, type Reply } from "../resp/reply.js";
+import type { ItemCommand } from "./commands/command.js";
+import { type Args, CommandError } from "./types/args.js";
+import type { Items } from "./types/items.js";
+
+/**
+ * Runs a well-formed command. If its reply is an error, it has changed nothing.
+ * @throws {CacheError} when the whole atomic operation must be rejected, or run elsewhere
+ */
+export function invoke(items: Items, command: ItemCommand, args: Args): Reply {
+  items.work.charge(args.length / 2);
+  items.countLookups(command.reads);
+  try {
+    return command.run(items, args);
+  } catch (error) {
+    if (!(error instanceof CommandError)) throw error;
+    return errorReply(error.message);
+  } finally {
+    items.countLookups(false);
+    items.work.ran();
+  }
+}

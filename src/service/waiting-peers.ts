@@ -1,0 +1,48 @@
+// Checks that the nodes whose clients are blocked here still respond. An element that is sent to a
+// stalled or partitioned node is lost if that node never returns (PROTOCOL §16).
+
+import type { Instant } from "../base/time.js";
+import type { NodeId } from "../model/ids.js";
+import type { DataNode } from "./data-node.js";
+
+type Peer = { waiters: number; heardAt: Instant; probedAt: Instant };
+
+/** One blocked request. */
+export type PeerWait = { readonly isSilent: () => boolean; readonly end: () => void };
+
+const probesPerLease = 4;
+
+export class WaitingPeers {
+  readonly #node: DataNode;
+  readonly #peers = new Map<NodeId, Peer>();
+
+  /** @param probe sends a request without effect, and calls `answered` if it gets a response */
+  constructor(node: DataNode, probe: (to: NodeId, answered: () => void) => void) {
+    this.#node = node;
+    node.onTick((now) => {
+      const intervalMs = node.state.settings.leaseMs / probesPerLease;
+      for (const [id, peer] of this.#peers) {
+        if (now - Math.max(peer.heardAt, peer.probedAt) < intervalMs) continue;
+        peer.probedAt = now;
+        probe(id, () => {
+          peer.heardAt = node.clock.now();
+        });
+      }
+    });
+  }
+
+  begin(from: NodeId): PeerWait {
+    const node = this.#node;
+    const now = node.clock.now();
+    const peer = this.#peers.get(from) ?? { waiters: 0, heardAt: now, probedAt: now };
+    this.#peers.set(from, peer);
+    peer.heardAt = now;
+    peer.waiters++;
+    return {
+      isSilent: () => node.clock.now() - peer.heardAt > node.state.settings.leaseMs,
+      end: () => {
+        if (--peer.waiters === 0) this.#peers.delete(from);
+      },
+    };
+  }
+}

@@ -1,0 +1,218 @@
+// A command has the same reply and effects however it reaches its shard: locally or forwarded, and
+// alone, pipelined, in a transaction or in a script.
+
+import { connect as dial } from "node:net";
+import { afterAll, afterEach, beforeAll, expect, it, vi } from "vitest";
+import { TurnShare } from "../../src/api/admission/turn-share.js";
+import { Data } from "../../src/api/resp/data.js";
+import { utf8 } from "../../src/base/bytes.js";
+import { Random } from "../../src/base/random.js";
+import { ShardAnswers } from "../../src/driver/shard/shard-answers.js";
+import { slotOf } from "../../src/model/slot.js";
+import { allItemCommands } from "../../src/redis/commands/item-commands.js";
+import { type CacheClient, connect } from "../../src/sdk/index.js";
+import { eventually } from "../eventually.js";
+import { Connection } from "./differential/connection.js";
+import { execute } from "./differential/execute.js";
+import { families, generators } from "./differential/generators.js";
+import { type Command, isError, type Reply } from "./differential/messages.js";
+import { normalize } from "./differential/normalize.js";
+import { expand } from "./differential/syntax.js";
+import { placeholders } from "./differential/values.js";
+import { PlainClient } from "./plain-client.js";
+import { type RedisNode, startRedisNode } from "./redis-node.js";
+
+const nodes: RedisNode[] = [];
+let cache: CacheClient;
+beforeAll(async () => {
+  const first = await startRedisNode();
+  cache = await connect({ endpoints: [first.endpoint] });
+  await cache.admin.setCluster({ auto_balance: "off" });
+  await cache.admin.setNamespace("default", { keyspace_events: "KA" });
+  nodes.push(first, await startRedisNode({ id: "n2", join: first.endpoint }));
+  await eventually(() => {
+    for (const { inSync } of first.running.node.state.shards) expect(inSync).toHaveLength(2);
+  });
+});
+afterEach(() => void vi.restoreAllMocks());
+afterAll(async () => {
+  await cache.close();
+  for (const node of nodes.toReversed()) await node[Symbol.asyncDispose]();
+});
+
+const open = (node: RedisNode) => new PlainClient(dial(node.proxy, "127.0.0.1"));
+const modes = ["alone", "pipelined", "transaction", "script"] as const;
+type Mode = (typeof modes)[number];
+const epoch = Date.now();
+
+/** The primary of a key, and the other node. */
+function nodesOf(key: string): [RedisNode, RedisNode] {
+  const [first, second] = nodes as [RedisNode, RedisNode];
+  const { shards, slotTable } = first.running.node.map();
+  const isFirst = shards[slotTable[slotOf(utf8(key))] ?? 0]?.primary?.node === "n1";
+  return isFirst ? [first, second] : [second, first];
+}
+
+/** Every command of a family. Those for all types run with the strings. */
+function commandsOf(group: string): Command[] {
+  const { kind, fills } = families[group] ?? expect.unreachable();
+  const random = new Random(1);
+  const values = placeholders(random, kind, epoch);
+  const fill = () => fills.map((one) => expand(one, random, values));
+  const own = allItemCommands
+    .filter((one) => (one.group in families ? one.group : "string") === group)
+    // What it leaves is random.
+    .toSorted((a, b) => Number(a.name === "spop") - Number(b.name === "spop"));
+  return own.flatMap(({ name }, at) => [
+    ...(at % 6 === 0 ? fill() : []),
+    [name.toUpperCase(), ...expand(generators[name] ?? "", random, values)],
+  ]);
+}
+
+async function run(node: RedisNode, mode: Mode, commands: readonly Command[]): Promise<Reply[]> {
+  const connection = new Connection(node.proxy);
+  const form = mode === "alone" || mode === "pipelined" ? "direct" : mode;
+  const replies: Reply[] = [];
+  for (const some of mode === "alone" ? commands.map((one) => [one]) : [commands]) {
+    replies.push(...(await execute(connection, { mode: form, commands: some }, 2)));
+  }
+  connection.close();
+  return replies.map((reply, at) => {
+    // Lua has one kind of null, and only doubles.
+    const text = JSON.stringify(
+      isError(reply) ? reply : normalize(reply, commands[at] ?? [], epoch),
+    );
+    return `${commands[at]?.[0]} ${text.replace(/null \w+/g, "null").replace(/":-?\d{16,}"/g, "large")}`;
+  });
+}
+
+async function lookups(): Promise<number[]> {
+  let text = "";
+  for (const node of nodes) {
+    using client = open(node);
+    text += await client.call("INFO", "stats");
+  }
+  const sum = (name: RegExp) => [...text.matchAll(name)].reduce((all, [, n]) => all + Number(n), 0);
+  return [sum(/keyspace_hits:(\d+)/g), sum(/keyspace_misses:(\d+)/g)];
+}
+
+it.each(Object.keys(families))("%s commands have equal replies and hit counts", async (group) => {
+  const commands = commandsOf(group);
+  let expected: unknown;
+  for (const node of nodes) {
+    using client = open(node);
+    for (const mode of modes) {
+      await client.call("FLUSHDB");
+      const before = await lookups();
+      const replies = await run(node, mode, commands);
+      const counts = (await lookups()).map((count, at) => count - (before[at] ?? 0));
+      expected ??= { replies, counts };
+      expect({ replies, counts }, `${mode} on ${node.running.node.self}`).toEqual(expected);
+    }
+  }
+});
+
+it.each(Object.keys(families))("%s commands cause equal keyspace events", async (group) => {
+  const commands = commandsOf(group);
+  let expected: unknown;
+  for (const node of nodes) {
+    using client = open(node);
+    for (const mode of modes) {
+      await client.call("FLUSHDB");
+      using subscriber = open(nodes[0] as RedisNode);
+      await subscriber.call("PSUBSCRIBE", "__keyspace@0__:*");
+      await run(node, mode, commands);
+      await client.call("SET", "last", 1);
+      await eventually(() => expect(subscriber.pushed.at(-1)).toContain("__keyspace@0__:last"));
+      const events = subscriber.pushed.map(String).sort();
+      expected ??= events;
+      expect(events, `${mode} on ${node.running.node.self}`).toEqual(expected);
+    }
+  }
+});
+
+it("runs writes in batches while nobody subscribes to keyspace events", async () => {
+  using client = open(nodesOf("quiet")[0]);
+  const steps = vi.spyOn(Data.prototype, "step");
+  await eventually(async () => {
+    steps.mockClear();
+    expect(await client.call("SET", "quiet", 1)).toBe("OK");
+    expect(steps).not.toHaveBeenCalled();
+  });
+});
+
+it("returns pipelined reads of one remote slot whole, whatever their size", async () => {
+  using client = open(nodesOf("{big}")[1]);
+  const elements = Array.from({ length: 2500 }, (_, at) => `${at}`);
+  const value = "v".repeat(400_000);
+  await client.pipeline([
+    ["RPUSH", "{big}list", ...elements],
+    ["SET", "{big}text", value],
+  ]);
+  const reads = [
+    ["LRANGE", "{big}list", 0, -1],
+    ...new Array(4).fill(["GET", "{big}text"]),
+    ["MGET", "{big}none", "elsewhere", "{big}text"],
+  ];
+  const replies = [elements, value, value, value, value, [null, null, value]];
+  expect(await client.pipeline([...reads, ...reads])).toEqual([...replies, ...replies]);
+});
+
+it("publishes only after the connection's earlier writes are acknowledged", async () => {
+  const [primary] = nodesOf("price");
+  using writer = open(primary);
+  using subscriber = open(primary);
+  using observer = open(primary);
+  await subscriber.call("SUBSCRIBE", "changes");
+  const held = vi.spyOn(ShardAnswers.prototype, "hold");
+  const settle = vi.spyOn(ShardAnswers.prototype, "settle").mockReturnValue();
+  const replies = writer.pipeline([
+    ["DEL", "price"],
+    ["PUBLISH", "changes", "deleted"],
+  ]);
+  await eventually(() => expect(held).toHaveBeenCalled());
+  await observer.call("PUBLISH", "changes", "first");
+  settle.mockRestore();
+  await replies;
+  await eventually(() => expect(subscriber.pushed).toHaveLength(2));
+  expect(subscriber.pushed.map(String)).toEqual([
+    "message,changes,first",
+    "message,changes,deleted",
+  ]);
+});
+
+it("does not let a repeated read see a later write", async () => {
+  using client = open(nodesOf("token")[0]);
+  const held = vi.spyOn(ShardAnswers.prototype, "hold");
+  const settle = vi.spyOn(ShardAnswers.prototype, "settle").mockReturnValue();
+  vi.spyOn(TurnShare.prototype, "isSpent", "get").mockReturnValue(false);
+  const replies = client.pipeline([
+    ["DEL", "token"],
+    ["GET", "token"],
+    ["SET", "token", "later"],
+  ]);
+  await eventually(() => expect(held).toHaveBeenCalledTimes(2));
+  // As when the shard gets a new epoch.
+  (held.mock.contexts[0] as ShardAnswers).demote();
+  settle.mockRestore();
+  expect(await replies).toEqual([expect.stringMatching(/^-INDETERMINATE/), null, "OK"]);
+});
+
+it("accepts removals and shorter TTLs with fewer replicas than min_in_sync", async () => {
+  await cache.admin.setCluster({ copies: "3" });
+  const config = { redis_db: "3", min_in_sync: "3" };
+  await cache.admin.waitEffective("few", (await cache.admin.createNamespace("few", config)).index);
+  for (const node of nodes) {
+    using client = open(node);
+    await eventually(() => expect(node.running.node.state.namespaces.has("few")).toBe(true));
+    const key = `on:${node.proxy}`;
+    await client.pipeline([
+      ["SELECT", 3],
+      ["SADD", key, "a", "b"],
+    ]);
+    expect(await client.call("SREM", key, "a")).toBe(1);
+    expect(await client.call("SREM", key, "a")).toBe(0);
+    expect(await client.call("EXPIRE", key, 100)).toBe(1);
+    expect(await client.call("DEL", key)).toMatch(/not enough in-sync replicas/);
+  }
+});
