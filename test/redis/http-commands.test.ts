@@ -97,6 +97,21 @@ describe("@upstash/redis", () => {
     expect(await plain.get("large")).toBe(large);
   });
 
+  it("streams a reply of many parts in every form", async () => {
+    const keys = ["part:a", "part:b", "part:c", "part:d"];
+    const values = keys.map((key) => `${key}ü\r\n`.repeat(150_000));
+    for (const [at, key] of keys.entries()) await redis.set(key, values[at]);
+    const command = ["MGET", ...keys, "absent"];
+    const result = { result: [...values, null] };
+    for (const path of ["/", "/pipeline", "/multi-exec"]) {
+      const { headers, text } = await ask(path, path === "/" ? command : [command, ["PING"]], json);
+      expect(headers.get("transfer-encoding")).toBe("chunked");
+      const expected = JSON.stringify(path === "/" ? result : [result, { result: "PONG" }]);
+      expect(text === expected, path).toBe(true);
+    }
+    await redis.del(...keys);
+  });
+
   it("receives messages as text, although it requests base64", async () => {
     const encoding = new Redis({ url: door.url, token: "any", responseEncoding: "base64" });
     const subscriber = encoding.subscribe("news");

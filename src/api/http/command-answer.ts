@@ -5,7 +5,7 @@ import { EventEmitter } from "node:events";
 import type { ServerResponse } from "node:http";
 import type { Wire } from "../resp/wire.js";
 import type { AnswerForm } from "./command-request.js";
-import { JsonReplies, type JsonReply } from "./json-replies.js";
+import { JsonReplies, type JsonToken } from "./json-replies.js";
 
 export type AnswerOptions = {
   readonly response: ServerResponse;
@@ -25,6 +25,7 @@ const pieceLength = 256 * 1024;
 const signMs = 15_000;
 const noHeaders = {};
 const cutShort = '{"error":"ERR the node closed the request before responding"}';
+const rawType = { "content-type": "application/octet-stream" };
 
 /** The status for an error of the Redis door, by its first word. */
 const statusOf: Readonly<Record<string, number>> = {
@@ -40,9 +41,14 @@ export class CommandAnswer extends EventEmitter implements Wire {
   destroyed = false;
   readonly #options: AnswerOptions;
   #replies = 0;
-  /** Of a list: what has not left. */
+  readonly #tokens: JsonReplies;
+  /** The part of the body that has not been sent. */
   #text = "";
   #raw: Uint8Array[] = [];
+  #rawLength = 0;
+  #needsComma = false;
+  /** The elements of the current event. */
+  readonly #fields: string[] = [];
   /** Of a transaction: the first refusal of a command. */
   #refusal: string | undefined;
   #signs: NodeJS.Timeout | undefined;
@@ -50,7 +56,10 @@ export class CommandAnswer extends EventEmitter implements Wire {
   constructor(options: AnswerOptions) {
     super();
     this.#options = options;
-    const { response } = options;
+    const { response, isBase64, isRaw, form } = options;
+    // Upstash's client requests base64 everywhere, but does not decode events.
+    this.#tokens = new JsonReplies(isBase64 && !isRaw && form !== "stream");
+    if (form === "pipeline") this.#text = "[";
     response.on("close", () => this.destroy());
     response.on("drain", () => this.emit("drain"));
   }
@@ -61,14 +70,23 @@ export class CommandAnswer extends EventEmitter implements Wire {
 
   write(bytes: Uint8Array): boolean {
     if (this.destroyed) return true;
-    const { isBase64, isRaw, form, response } = this.#options;
-    // Upstash's client requests base64 everywhere, but does not decode events.
-    const replies = new JsonReplies(bytes, isBase64 && !isRaw && form !== "stream");
-    while (!replies.isOver && !this.destroyed) {
-      if (form === "stream") this.#tell(replies);
-      else if (form === "multi-exec") this.#step(replies);
-      else if (isRaw) this.#keep(bytes, replies);
-      else this.#add(replies.next());
+    const { form, response } = this.#options;
+    const isRaw = this.#options.isRaw && (form === "one" || form === "pipeline");
+    if (isRaw) {
+      this.#raw.push(bytes);
+      this.#rawLength += bytes.length;
+    }
+    this.#tokens.push(bytes);
+    for (let token = this.#tokens.next(); token && !this.destroyed; token = this.#tokens.next()) {
+      if (form === "stream") this.#addToEvent(token);
+      else if (form === "multi-exec") this.#addToTransaction(token);
+      else if (isRaw) this.#countRaw(token);
+      else this.#add(token);
+    }
+    if (!this.destroyed && this.#text.length + this.#rawLength > pieceLength) {
+      if (!response.headersSent) this.#writeHead(200, isRaw ? rawType : noHeaders);
+      response.write(isRaw ? Buffer.concat(this.#raw) : this.#text);
+      [this.#text, this.#raw, this.#rawLength] = ["", [], 0];
     }
     return !response.writableNeedDrain;
   }
@@ -77,7 +95,8 @@ export class CommandAnswer extends EventEmitter implements Wire {
   end(done: () => void): void {
     const { form, response, count } = this.#options;
     if (!this.destroyed && form === "pipeline") {
-      while (!this.destroyed && this.#replies < count) this.#addText(cutShort);
+      const rest = new Array<string>(count - this.#replies).fill(cutShort).join(",");
+      this.#finish(200, `${this.#text}${this.#needsComma ? "," : ""}${rest}]`);
     } else if (!this.destroyed && form !== "stream") this.#finish(503, cutShort);
     response.end();
     done();
@@ -102,48 +121,41 @@ export class CommandAnswer extends EventEmitter implements Wire {
 
   resume(): void {}
 
-  #add(reply: JsonReply): void {
-    const { isError, json } = reply;
-    if (this.#options.form === "pipeline") this.#addText(itemOf(reply));
-    else if (isError) this.#fail(json);
-    else this.#finish(200, `{"result":${json}}`);
+  #add(token: JsonToken): void {
+    const { form, count } = this.#options;
+    this.#append(token, 0);
+    if (!endsReply(token)) return;
+    if (form !== "pipeline") this.#finish(statusOfReply(token), this.#text);
+    else if (++this.#replies === count) this.#finish(200, `${this.#text}]`);
   }
 
-  /** Adds an item of a pipeline. */
-  #addText(item: string): void {
-    const { count, response } = this.#options;
-    const isFirst = this.#replies++ === 0;
-    this.#text += `${isFirst ? "[" : ","}${item}`;
-    if (this.#replies === count) this.#finish(200, `${this.#text}]`);
-    else if (this.#text.length > pieceLength) {
-      if (!response.headersSent) this.#writeHead(200, noHeaders);
-      response.write(this.#text);
-      this.#text = "";
+  /** @param resultDepth that of the values that are results of commands */
+  #append({ kind, json, depth }: JsonToken, resultDepth: number): void {
+    if (kind !== "close") {
+      if (this.#needsComma) this.#text += ",";
+      if (depth === resultDepth) this.#text += kind === "error" ? '{"error":' : '{"result":';
     }
+    this.#needsComma = kind !== "open";
+    this.#text += depth === resultDepth && kind !== "open" ? `${json}}` : json;
   }
 
-  /** Takes the next reply to MULTI, a command that is queued, or EXEC. */
-  #step(replies: JsonReplies): void {
-    if (this.#replies++ < this.#options.count + 1) {
-      const { isError, json } = replies.next();
-      if (isError) this.#refusal ??= json;
+  /** The replies to MULTI and to the queued commands come before that of EXEC. */
+  #addToTransaction(token: JsonToken): void {
+    if (this.#replies <= this.#options.count) {
+      if (token.kind === "error") this.#refusal ??= token.json;
+      if (endsReply(token)) this.#replies++;
       return;
     }
-    const items = replies.list(itemOf);
-    if (items !== undefined) this.#finish(200, `[${items.join(",")}]`);
-    else this.#fail(this.#refusal ?? replies.next().json);
+    this.#append(token, 1);
+    if (!endsReply(token)) return;
+    if (token.kind === "close") this.#finish(200, this.#text);
+    else this.#fail(this.#refusal ?? token.json);
   }
 
-  /** Collects replies that leave as they are. */
-  #keep(bytes: Uint8Array, replies: JsonReplies): void {
+  #countRaw(token: JsonToken): void {
     const { count } = this.#options;
-    const from = replies.at;
-    const { isError, json } = replies.next();
-    this.#raw.push(bytes.slice(from, replies.at));
-    if (++this.#replies < count) return;
-    const isRefused = count === 1 && isError;
-    const type = { "content-type": "application/octet-stream" };
-    this.#finish(isRefused ? statusFor(json) : 200, Buffer.concat(this.#raw), type);
+    if (!endsReply(token) || ++this.#replies < count) return;
+    this.#finish(count === 1 ? statusOfReply(token) : 200, Buffer.concat(this.#raw), rawType);
   }
 
   #fail(error: string): void {
@@ -173,25 +185,30 @@ export class CommandAnswer extends EventEmitter implements Wire {
   }
 
   /** Passes on a message, as the words of the reply with commas between them. */
-  #tell(replies: JsonReplies): void {
+  #addToEvent({ kind, json, depth }: JsonToken): void {
     const { response } = this.#options;
-    const words = replies.list(({ json }) => {
-      return json.startsWith('"') ? String(JSON.parse(json)) : json;
-    });
-    if (words === undefined) {
-      const { json } = replies.next();
+    if (depth > 0) this.#fields.push(json.startsWith('"') ? String(JSON.parse(json)) : json);
+    if (depth > 0 || kind === "open") return;
+    if (kind !== "close") {
       if (!response.headersSent) this.#fail(json);
       else this.destroy();
       return;
     }
     if (!response.headersSent) this.#openStream();
-    const lines = words.join(",").split(/\r\n|[\r\n]/);
+    const lines = this.#fields
+      .splice(0)
+      .join(",")
+      .split(/\r\n|[\r\n]/);
     response.write(`${lines.map((line) => `data: ${line}`).join("\n")}\n\n`);
   }
 }
 
-function itemOf({ isError, json }: JsonReply): string {
-  return `{"${isError ? "error" : "result"}":${json}}`;
+function endsReply({ kind, depth }: JsonToken): boolean {
+  return depth === 0 && kind !== "open";
+}
+
+function statusOfReply({ kind, json }: JsonToken): number {
+  return kind === "error" ? statusFor(json) : 200;
 }
 
 /** @param error in quotes */

@@ -1,93 +1,84 @@
-// Converts RESP2 replies to JSON for the REST API.
+// Converts RESP2 replies to JSON for the REST API, one value at a time, so that a large reply is
+// never held whole.
 
 const minus = 0x2d;
 const plus = 0x2b;
 const colon = 0x3a;
 const dollar = 0x24;
 const star = 0x2a;
-const zero = 0x30;
+const newline = 0x0a;
 
-export type JsonReply = {
-  /** Whether it is an error, whose text is the JSON. */
-  readonly isError: boolean;
+/** A value, or the start or end of a list. */
+export type JsonToken = {
+  /** The JSON of an error is its text. */
+  readonly kind: "value" | "error" | "open" | "close";
   readonly json: string;
+  /** The number of lists around it. */
+  readonly depth: number;
 };
 
-/** Reads whole replies from bytes that a connection wrote. */
 export class JsonReplies {
-  readonly #bytes: Buffer;
   readonly #isBase64: boolean;
-  /** Where the next reply begins. */
-  at = 0;
+  #bytes: Buffer = Buffer.alloc(0);
+  #at = 0;
+  /** The elements that each open list still lacks. */
+  readonly #missing: number[] = [];
 
   /** @param isBase64 whether strings are returned in base64, except for OK */
-  constructor(bytes: Uint8Array, isBase64: boolean) {
-    this.#bytes = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+  constructor(isBase64: boolean) {
     this.#isBase64 = isBase64;
   }
 
-  get isOver(): boolean {
-    return this.at >= this.#bytes.length;
+  /** The bytes may end anywhere. */
+  push(bytes: Uint8Array): void {
+    this.#bytes =
+      this.#at < this.#bytes.length
+        ? Buffer.concat([this.#bytes.subarray(this.#at), bytes])
+        : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+    this.#at = 0;
   }
 
-  next(): JsonReply {
-    const kind = this.#bytes[this.at];
-    if (kind === minus) return { isError: true, json: JSON.stringify(this.#line()) };
-    if (kind === star) {
-      const items = this.list();
-      return { isError: false, json: items === undefined ? "null" : `[${items.join(",")}]` };
+  /** undefined = more bytes are needed. */
+  next(): JsonToken | undefined {
+    const missing = this.#missing;
+    const depth = missing.length;
+    if (missing.at(-1) === 0) {
+      missing.pop();
+      return { kind: "close", json: "]", depth: depth - 1 };
     }
-    return { isError: false, json: this.#single(kind) };
-  }
-
-  /** The items of a list, if the next reply is one. @param each makes the JSON of an item */
-  list(each: (reply: JsonReply) => string = ({ json }) => json): string[] | undefined {
-    if (this.#bytes[this.at] !== star) return undefined;
-    const count = this.#length();
-    if (count < 0) return undefined;
-    const items: string[] = [];
-    for (let i = 0; i < count; i++) items.push(each(this.next()));
-    return items;
-  }
-
-  #single(kind: number | undefined): string {
-    if (kind === colon) return this.#line();
-    if (kind === plus) {
-      const text = this.#line();
-      return JSON.stringify(
-        text === "OK" || !this.#isBase64 ? text : Buffer.from(text).toString("base64"),
-      );
-    }
-    if (kind !== dollar) throw new Error(`unexpected RESP type byte ${kind}`);
-    const length = this.#length();
-    if (length < 0) return "null";
-    const start = this.at;
-    this.at += length + 2;
-    if (this.#isBase64) return `"${this.#bytes.toString("base64", start, start + length)}"`;
-    return JSON.stringify(this.#bytes.toString("utf8", start, start + length));
-  }
-
-  /** The rest of the present line, without its first sign. */
-  #line(): string {
-    const start = this.at + 1;
-    const end = this.#bytes.indexOf("\r\n", start, "latin1");
-    this.at = end + 2;
-    return this.#bytes.toString("utf8", start, end);
-  }
-
-  /** The number on the present line; −1 = there is no value. */
-  #length(): number {
     const bytes = this.#bytes;
-    let at = this.at + 1;
-    if (bytes[at] === minus) {
-      this.at = at + 4;
-      return -1;
+    const type = bytes[this.#at];
+    const start = bytes.indexOf(newline, this.#at) + 1;
+    if (start === 0) return undefined;
+    const line = bytes.toString("utf8", this.#at + 1, start - 2);
+    const length = type === dollar || type === star ? Number(line) : 0;
+    const end = type === dollar && length >= 0 ? start + length + 2 : start;
+    if (end > bytes.length) return undefined;
+    this.#at = end;
+    if (depth > 0) missing[depth - 1] = (missing[depth - 1] ?? 0) - 1;
+    if (length < 0) return { kind: "value", json: "null", depth };
+    switch (type) {
+      case star:
+        missing.push(length);
+        return { kind: "open", json: "[", depth };
+      case minus:
+        return { kind: "error", json: JSON.stringify(line), depth };
+      case colon:
+        return { kind: "value", json: line, depth };
+      case plus:
+        return {
+          kind: "value",
+          json: line === "OK" ? '"OK"' : this.#string(Buffer.from(line)),
+          depth,
+        };
+      case dollar:
+        return { kind: "value", json: this.#string(bytes.subarray(start, end - 2)), depth };
+      default:
+        throw new Error(`unexpected RESP type byte ${type}`);
     }
-    let length = 0;
-    for (let digit = bytes[at] ?? 0; digit >= zero; digit = bytes[++at] ?? 0) {
-      length = 10 * length + digit - zero;
-    }
-    this.at = at + 2;
-    return length;
+  }
+
+  #string(bytes: Buffer): string {
+    return this.#isBase64 ? `"${bytes.toString("base64")}"` : JSON.stringify(bytes.toString());
   }
 }
