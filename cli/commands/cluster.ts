@@ -124,7 +124,15 @@ function clusterRecord(view: ClusterSettingsView) {
   const { lease, copies, auto_upgrade, auto_voters, auto_balance, auto_split, return_wait } = all;
   const automatic = { auto_upgrade, auto_voters, auto_balance, auto_split };
   const durability = { journal: all.journal, recovery_timeout: all.recovery_timeout };
-  const general = { lease, copies, ...automatic, return_wait, ...durability, links: all.links };
+  const general = {
+    lease,
+    copies,
+    ...automatic,
+    return_wait,
+    ...durability,
+    links: all.links,
+    redis_events: all.redis_events,
+  };
   // The others have no effect without a home region.
   const settings = regions === null ? general : all;
   return { version, nextVersion, nextVersionWaitsFor, settings };
@@ -141,6 +149,7 @@ function settingsRecord({ regions, ...view }: ClusterSettingsView) {
     journal: view.journal,
     recovery_timeout: view.recoveryTimeoutMs,
     links: view.links?.join(",") ?? null,
+    redis_events: view.redisEvents ?? "cluster",
     home: regions?.home ?? null,
     survive: regions?.survive ?? null,
     followers: regions?.followers ?? null,
@@ -164,6 +173,7 @@ function settingTexts({ regions, ...view }: ClusterSettingsView): [string, strin
     ["journal", view.journal],
     ["recovery_timeout", view.recoveryTimeoutMs ? durationText(view.recoveryTimeoutMs) : "none"],
     ["links", view.links?.join(",") ?? "none"],
+    ["redis_events", view.redisEvents ?? "cluster"],
   ];
   return regions === null ? general : [...general, ...regionTexts(regions)];
 }

@@ -5711,6 +5711,9 @@ export namespace cache {
             /** The linked clusters that invalidations with Wait.ALL wait for. */
             links: string[];
 
+            /** cluster or node: whose keys a Redis Cluster port announces in keyspace notifications. */
+            redisEvents: string;
+
             /** ClusterSettings asOf. */
             asOf?: (cache.v1.AsOf|null)|undefined;
 
@@ -5787,6 +5790,9 @@ export namespace cache {
 
                 /** The linked clusters that invalidations with Wait.ALL wait for. */
                 links?: (string[]|null)|undefined;
+
+                /** cluster or node: whose keys a Redis Cluster port announces in keyspace notifications. */
+                redisEvents?: (string|null)|undefined;
 
                 /** ClusterSettings asOf */
                 asOf?: (cache.v1.AsOf.$Properties|null)|undefined;

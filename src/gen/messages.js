@@ -8648,6 +8648,7 @@ export const cache = $root.cache = (() => {
             ClusterSettings.prototype.journal = "";
             ClusterSettings.prototype.recoveryTimeout = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             ClusterSettings.prototype.links = $util.emptyArray;
+            ClusterSettings.prototype.redisEvents = "";
             ClusterSettings.prototype.asOf = null;
 
             let $oneOfFields;
@@ -8701,6 +8702,8 @@ export const cache = $root.cache = (() => {
                     writer.uint32(162).string(message.journal);
                 if (message.recoveryTimeout != null && $Object.hasOwnProperty.call(message, "recoveryTimeout") && (typeof message.recoveryTimeout === "object" ? message.recoveryTimeout.low || message.recoveryTimeout.high : message.recoveryTimeout !== 0))
                     writer.uint32(168).uint64(message.recoveryTimeout);
+                if (message.redisEvents != null && $Object.hasOwnProperty.call(message, "redisEvents") && message.redisEvents !== "")
+                    writer.uint32(178).string(message.redisEvents);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -8851,6 +8854,15 @@ export const cache = $root.cache = (() => {
                             if (!(message.links && message.links.length))
                                 message.links = [];
                             message.links.push(reader.stringVerify());
+                            continue;
+                        }
+                    case 22: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.redisEvents = value;
+                            else
+                                delete message.redisEvents;
                             continue;
                         }
                     case 15: {

@@ -4,7 +4,13 @@
 import type { Duration } from "../base/time.js";
 import { limits } from "./limits.js";
 import { formatDuration, parseDuration, parseSwitch } from "./quantity.js";
-import { type JournalMode, journalModes, type Settings } from "./settings.js";
+import {
+  type EventScope,
+  eventScopes,
+  type JournalMode,
+  journalModes,
+  type Settings,
+} from "./settings.js";
 
 /** Changes of settings; undefined = unchanged. */
 export type SettingsChange = {
@@ -31,6 +37,7 @@ export type SettingsChange = {
   readonly recoveryTimeoutMs?: Duration | undefined;
   /** Names separated by commas; empty = none. */
   readonly links?: string | undefined;
+  readonly redisEvents?: EventScope | undefined;
 };
 
 /** The names of the settings, in display order. */
@@ -45,6 +52,7 @@ export const clusterSettingNames = [
   "journal",
   "recovery_timeout",
   "links",
+  "redis_events",
   "home",
   "survive",
   "followers",
@@ -69,6 +77,7 @@ export const clusterSettingHelp: Readonly<Record<SettingName, string>> = {
   recovery_timeout:
     "how long durable or unevictable data waits for missing nodes; `none`: no limit",
   home: "region that hosts the primaries; `none` spreads replicas over all regions",
+  redis_events: "whose keys a Redis Cluster port announces: those of the `cluster`, or its `node`",
   survive: "failure domain to survive; `region` keeps one backup outside the home region",
   followers: "read replicas of each shard in every region that has no primary or backup of it",
   region_patience: "how long to wait for an unreachable region before continuing without it",
@@ -114,6 +123,10 @@ const parsers: Readonly<Record<SettingName, Parse>> = {
     const isValid = names.length <= linksMax && names.every((name) => linkNamePattern.test(name));
     const wanted = `a list of up to ${linksMax} names such as us,ap-south-1, or none`;
     return isValid ? { links: names.sort().join(",") } : wanted;
+  },
+  redis_events: (text) => {
+    const redisEvents = eventScopes.find((scope) => scope === text);
+    return redisEvents === undefined ? "cluster or node" : { redisEvents };
   },
   journal: (text) => {
     const journal = journalModes.find((mode) => mode === text);
@@ -199,6 +212,7 @@ type RegionValues = Pick<Settings, "followers" | "regionPatienceMs"> &
   Readonly<Record<"survive" | "onHomeLost", string> & Record<"home" | "nextRegion", string | null>>;
 type ClusterValues = RegionValues &
   Pick<Settings, "journal" | "recoveryTimeoutMs"> &
+  Pick<SettingsChange, "redisEvents"> &
   Pick<
     Settings,
     "leaseMs" | "copies" | "returnWaitMs" | "links" | (keyof Settings & `auto${string}`)
@@ -220,6 +234,7 @@ export function clusterSettingTexts(settings: ClusterValues): Record<string, str
       ? formatDuration(settings.recoveryTimeoutMs)
       : "none",
     links: settings.links || "none",
+    redis_events: settings.redisEvents ?? "cluster",
     ...regionSettingTexts(settings),
   };
 }

@@ -18,6 +18,9 @@ import type { Duration } from "../base/time.js";
 export const journalModes = ["off", "written", "synced"] as const;
 export type JournalMode = (typeof journalModes)[number];
 
+export const eventScopes = ["cluster", "node"] as const;
+export type EventScope = (typeof eventScopes)[number];
+
 /** Cluster-wide settings. Durations are in milliseconds. */
 export const settings = struct({
   /** How long a primary may serve after each confirmation. */
@@ -91,6 +94,8 @@ export const settings = struct({
   recoveryTimeoutMs: since(4, double(), 120_000),
   /** The targets of this cluster's links, separated by commas (PROTOCOL §20). Empty = none. */
   links: since(4, text(), ""),
+  /** Whose keys a cluster port announces in keyspace notifications. */
+  redisEvents: since(5, word<EventScope>(eventScopes), "cluster"),
 });
 export type Settings = ValueOf<typeof settings>;
 
@@ -145,6 +150,7 @@ export function settingsForLease(leaseMs: Duration): Settings {
     journal: "written",
     recoveryTimeoutMs: 120_000,
     links: "",
+    redisEvents: "cluster",
   };
 }
 

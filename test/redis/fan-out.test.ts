@@ -36,6 +36,7 @@ it("spreads a large fan-out over several turns, and keeps the order of messages"
   const heard = Array.from({ length: 2000 }, () => {
     const messages: string[] = [];
     const subscriber: Subscriber = {
+      kind: "proxy",
       followed: nothingFollowed(),
       followedBytes: 0,
       caller: undefined,

@@ -198,6 +198,56 @@ it("does not let a repeated read see a later write", async () => {
   expect(await replies).toEqual([expect.stringMatching(/^-INDETERMINATE/), null, "OK"]);
 });
 
+it("announces only a node's own keys on its cluster port with redis_events=node", async () => {
+  await cache.admin.setCluster({ redis_events: "node" });
+  for (const { running } of nodes)
+    await eventually(() => expect(running.node.state.settings.redisEvents).toBe("node"));
+  const [primary, other] = nodesOf("own");
+  const subscribers = [primary.cluster, other.cluster, other.proxy].map(
+    (port) => new PlainClient(dial(port, "127.0.0.1")),
+  );
+  for (const one of subscribers)
+    await one.pipeline([
+      ["CLUSTER", "SLOTS"],
+      ["SUBSCRIBE", "__keyspace@0__:own"],
+    ]);
+  using client = open(other);
+  await client.call("SET", "own", 1);
+  await eventually(() => expect(subscribers.map(({ pushed }) => pushed.length)).toEqual([1, 0, 1]));
+  for (const one of subscribers) one[Symbol.dispose]();
+});
+
+it("shows local and forwarded commands to MONITOR, without credentials", async () => {
+  for (const node of nodes) {
+    using monitor = open(node);
+    using client = open(node);
+    expect(await monitor.call("MONITOR")).toBe("OK");
+    await client.pipeline([
+      ["SET", "shown", 'a"\r\né'],
+      ["AUTH", "user", "secret"],
+    ]);
+    await eventually(() => expect(monitor.pushed).toHaveLength(2));
+    expect(
+      monitor.pushed.map((line) => String(line).replace(/^[\d.]+ \[0 127[\d.:]+\] /, "")),
+    ).toEqual([String.raw`"SET" "shown" "a\"\r\n\xc3\xa9"`, '"AUTH" "(redacted)" "(redacted)"']);
+  }
+});
+
+it("confirms writes to WAITAOF only where acknowledgements follow a sync", async () => {
+  await cache.admin.createNamespace("synced", {
+    redis_db: "4",
+    durable: "true",
+    eviction: "none",
+    write_concern: "insync",
+  });
+  await cache.admin.setCluster({ journal: "synced" });
+  using client = open(nodes[0] as RedisNode);
+  expect(await client.call("WAITAOF", 1, 0, 0)).toMatch(/^-ERR WAITAOF cannot be used/);
+  await client.call("SELECT", 4);
+  await eventually(async () => expect(await client.call("SET", "job", 1)).toBe("OK"));
+  expect(await client.call("WAITAOF", 1, 1, 0)).toEqual([1, 1]);
+});
+
 it("accepts removals and shorter TTLs with fewer replicas than min_in_sync", async () => {
   await cache.admin.setCluster({ copies: "3" });
   const config = { redis_db: "3", min_in_sync: "3" };

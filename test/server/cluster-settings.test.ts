@@ -55,6 +55,7 @@ describe("cachectl cluster", () => {
           journal: "written",
           recovery_timeout: 120_000,
           links: null,
+          redis_events: "cluster",
         },
       });
     });

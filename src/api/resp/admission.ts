@@ -19,7 +19,8 @@ const onlySubscribers =
 
 /** Whether a command changes which replies come, and how: that needs a connection that lasts. */
 function changesReplies(command: Command, [, second]: Args): boolean {
-  if (command.name === "hello" || (isClientCommand(command) && command.tells)) return true;
+  if (["hello", "monitor"].includes(command.name) || (isClientCommand(command) && command.tells))
+    return true;
   return command.name === "client" && upper(second) === "REPLY";
 }
 

@@ -35,12 +35,12 @@ export const unserved: readonly (readonly [advice: string, commands: string])[] 
   [
     "the cluster manages replication and persistence itself; see cachectl status",
     `bgrewriteaof bgsave failover lastsave psync replicaof replconf save shutdown slaveof sync
-     waitaof dump restore migrate move swapdb`,
+     dump restore migrate move swapdb`,
   ],
   ["manage users and roles with cachectl user", "acl"],
   [
     "use the node's metrics instead; see docs/operations/monitoring.md",
-    "debug latency monitor lolwut object-help",
+    "debug latency lolwut object-help",
   ],
   ["use EVAL instead", "fcall fcall_ro"],
 ];

@@ -19,6 +19,7 @@ import type { Keyspace } from "./keyspace.js";
 import type { NodeInfo } from "./node-info.js";
 import type { PubSub, Subscriber } from "./push/pubsub.js";
 import type { Tracker, Tracking } from "./push/tracking.js";
+import type { Readiness } from "./readiness.js";
 import type { ScriptStore } from "./script-store.js";
 import type { Settings } from "./settings.js";
 import type { Waits } from "./waiting.js";
@@ -52,6 +53,7 @@ export type Services = {
   readonly pubsub: PubSub;
   readonly scripts: ScriptStore;
   readonly cluster: ClusterView;
+  readonly readiness: Readiness;
   readonly info: NodeInfo;
   readonly settings: Settings;
   readonly stats: CommandStats;
@@ -99,6 +101,8 @@ export type Client = Subscriber & {
   readonly waits: Waits;
   /** Whether it waits for replies: CLIENT REPLY. It hears what it is told unasked all the same. */
   wantsReplies: "yes" | "no" | "not the next";
+  /** Of the node's slots when it connected or last asked; see {@link ClusterView.generation}. */
+  slotsGeneration: number;
   /** The last command, for CLIENT LIST. */
   lastCommand: string;
   /** Signs in. Returns the error, if any. */

@@ -10,22 +10,33 @@ import type { Peers } from "./peers.js";
 export type ClusterViewOptions = {
   readonly self: NodeId;
   readonly map: () => ShardMap;
-  readonly peers: Pick<Peers, "addressOf" | "awaitAddresses">;
+  readonly peers: Pick<Peers, "addressOf" | "awaitAddresses" | "isReachable" | "missed">;
   /** Whether a primary serves the shard, as far as this node knows. */
   readonly isServed: (shard: ShardId) => boolean;
 };
 
-type NodeEndpoint = { readonly id: string; readonly host: string; readonly port: number };
+type NodeEndpoint = {
+  readonly id: string;
+  readonly host: string;
+  readonly port: number;
+  readonly isFailed: boolean;
+};
 type Range = { readonly lo: Slot; readonly hi: Slot };
 
+const cursorsMax = 16_384;
 const everySlot = { lo: 0 as Slot, hi: (slotCount - 1) as Slot };
 const notReady = errorReply("CLUSTERDOWN This node does not know the cluster yet");
 
-/** Slots with the same nodes, the primary first. */
+/** A primary's slots. It is the first of the nodes, and the others have replicas of some slots. */
 type Part = { readonly slots: Range[]; readonly nodes: readonly NodeEndpoint[] };
 
 export class ClusterView {
   readonly #options: ClusterViewOptions;
+  /** The slots of the current generation, and what they were computed from. */
+  #own: { readonly map: ShardMap; readonly missed: string; readonly slots: string } | undefined;
+  #generation = 0;
+  /** The generation in which each recent cursor was returned. */
+  readonly #cursors = new Map<number, number>();
 
   constructor(options: ClusterViewOptions) {
     this.#options = options;
@@ -33,6 +44,54 @@ export class ClusterView {
 
   get myId(): string {
     return idOf(this.#options.self);
+  }
+
+  /** Whether this node tells clients that it serves the shard. */
+  advertises(shard: ShardId): boolean {
+    return this.#ownerOf(this.#options.map().shards[shard]?.primary) === this.#options.self;
+  }
+
+  /** Grows when this node's slots change. Call it every tick, so that no change goes unnoticed. */
+  generation(): number {
+    const { self, peers } = this.#options;
+    const [map, missed] = [this.#options.map(), peers.missed()];
+    if (this.#own?.map === map && this.#own.missed === missed.join()) return this.#generation;
+    const owners = [undefined, self, ...missed];
+    const slots = JSON.stringify(
+      joined(map.shards.filter(({ primary }) => owners.includes(primary?.node))),
+    );
+    if (slots !== this.#own?.slots) this.#generation++;
+    this.#own = { map, missed: missed.join(), slots };
+    return this.#generation;
+  }
+
+  /** Notes a page of a scan. False = the node's slots have changed, so it may miss keys. */
+  continuesScan(
+    client: { readonly slotsGeneration: number },
+    cursor: number,
+    next: number,
+  ): boolean {
+    const generation = this.generation();
+    const cursors = this.#cursors;
+    if (client.slotsGeneration !== generation) return false;
+    if ((cursors.get(cursor) ?? generation) !== generation) return false;
+    cursors.delete(next);
+    if (next !== 0) cursors.set(next, generation);
+    for (const oldest of cursors.keys()) {
+      if (cursors.size <= cursorsMax) break;
+      cursors.delete(oldest);
+    }
+    return true;
+  }
+
+  /** The fewest in-sync backups among this node's primaries, which WAIT can count on. */
+  fewestBackups(): number {
+    const own = this.#options
+      .map()
+      .shards.filter(({ primary }) => primary?.node === this.#options.self);
+    return own.length === 0
+      ? 0
+      : Math.max(0, Math.min(...own.map(({ inSync }) => inSync.length - 1)));
   }
 
   /** @param home the slot of all keys, if the client's database keeps them in one */
@@ -52,7 +111,7 @@ export class ClusterView {
     const parts = await this.#parts(home);
     if (parts.length === 0) return notReady;
     return parts.map(({ slots, nodes }): Reply => {
-      const members = nodes.map(({ id, host, port }, at): Reply => {
+      const members = nodes.map(({ id, host, port, isFailed }, at): Reply => {
         const entries: [Reply, Reply][] = [
           ["id", id],
           ["port", port],
@@ -60,7 +119,7 @@ export class ClusterView {
           ["endpoint", host],
           ["role", at === 0 ? "master" : "replica"],
           ["replication-offset", 0],
-          ["health", "online"],
+          ["health", isFailed ? "fail" : "online"],
         ];
         return { kind: "map", entries };
       });
@@ -74,18 +133,32 @@ export class ClusterView {
 
   /** The lines of CLUSTER NODES. @param home as in {@link slots} */
   async nodes(home?: Slot): Promise<Reply> {
-    await this.#options.peers.awaitAddresses();
+    const parts = await this.#parts(home);
     const map = this.#options.map();
-    const shards = this.#shards(home);
     const lines: string[] = [];
     for (const { id, state } of map.nodes.values()) {
       const endpoint = this.#endpointOf(id);
       if (endpoint === undefined || state === "GONE") continue;
-      const own = shards.filter(({ primary }) => this.#ownerOf(primary) === id);
-      const flags = id === this.#options.self ? "myself,master" : "master";
+      const part = parts.find(({ nodes }) => nodes.some((one) => one.id === endpoint.id));
+      const primary = part?.nodes[0]?.id ?? endpoint.id;
+      const isPrimary = primary === endpoint.id;
+      const role = `${isPrimary ? "master" : "slave"}${endpoint.isFailed ? ",fail" : ""}`;
+      const flags = id === this.#options.self ? `myself,${role}` : role;
+      const link = endpoint.isFailed ? "disconnected" : "connected";
+      const own = isPrimary ? (part?.slots ?? []) : [];
       const bus = `${endpoint.host}:${endpoint.port}@${endpoint.port}`;
-      const ranges = joined(own).map(({ lo, hi }) => (lo === hi ? `${lo}` : `${lo}-${hi}`));
-      const words = [endpoint.id, bus, flags, "-", 0, 0, map.mapVersion, "connected", ...ranges];
+      const ranges = own.map(({ lo, hi }) => (lo === hi ? `${lo}` : `${lo}-${hi}`));
+      const words = [
+        endpoint.id,
+        bus,
+        flags,
+        isPrimary ? "-" : primary,
+        0,
+        0,
+        map.mapVersion,
+        link,
+        ...ranges,
+      ];
       lines.push(words.join(" "));
     }
     return { kind: "text", text: `${lines.join("\n")}\n` };
@@ -115,20 +188,18 @@ export class ClusterView {
   /** All slots, by the nodes that have them. */
   async #parts(home: Slot | undefined): Promise<Part[]> {
     await this.#options.peers.awaitAddresses();
-    const parts = new Map<string, Part>();
-    const shards = this.#shards(home);
-    // Clients know one role for each node, and some fail when it has two.
-    const leading = new Set(shards.map(({ primary }) => this.#ownerOf(primary)));
-    for (const shard of shards) {
-      const primary = this.#ownerOf(shard.primary);
-      const copies = shard.inSync.map(({ node }) => node).filter((node) => !leading.has(node));
-      const nodes = [primary, ...copies].flatMap((node) => this.#endpointOf(node) ?? []);
-      const name = nodes.map(({ id }) => id).join();
-      const existing = parts.get(name);
-      if (existing === undefined) parts.set(name, { slots: joined([shard]), nodes });
-      else parts.set(name, { nodes, slots: merged([...existing.slots, shard.slots]) });
+    const byOwner = new Map<NodeId, Shard[]>();
+    for (const shard of this.#shards(home)) {
+      const owner = this.#ownerOf(shard.primary);
+      if (byOwner.get(owner)?.push(shard) === undefined) byOwner.set(owner, [shard]);
     }
-    return [...parts.values()];
+    return [...byOwner].map(([owner, shards]) => {
+      const holders = new Set(shards.flatMap(({ inSync }) => inSync.map(({ node }) => node)));
+      // Clients know one role for each node, and some fail when it has two.
+      const replicas = [...holders].filter((node) => !byOwner.has(node));
+      const nodes = [owner, ...replicas].flatMap((node) => this.#endpointOf(node) ?? []);
+      return { slots: joined(shards), nodes: nodes.filter((one, at) => at === 0 || !one.isFailed) };
+    });
   }
 
   /** Where a database keeps all keys in one slot, the shard of that one serves every slot. */
@@ -152,7 +223,10 @@ export class ClusterView {
     if (address === undefined) return undefined;
     const colon = address.lastIndexOf(":");
     const host = address.slice(0, colon).replace(/^\[|\]$/g, "");
-    return { id: idOf(node), host, port: Number(address.slice(colon + 1)) };
+    const { self, peers, map } = this.#options;
+    const isFailed =
+      node !== self && (!peers.isReachable(node) || map().nodes.get(node)?.state === "FENCED");
+    return { id: idOf(node), isFailed, host, port: Number(address.slice(colon + 1)) };
   }
 }
 

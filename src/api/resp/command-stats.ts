@@ -3,8 +3,9 @@
 
 import { performance } from "node:perf_hooks";
 import type { Described } from "../../redis/commands/command.js";
-import { type Args, bytesOf, textOf } from "../../redis/types/args.js";
+import { type Args, textOf } from "../../redis/types/args.js";
 import { isError, type Reply } from "../../resp/reply.js";
+import { isSecret, Monitors } from "./monitors.js";
 import type { Rejected, Rejections } from "./rejections.js";
 
 export type CommandCounts = { calls: number; us: number; rejected: number; failed: number };
@@ -21,6 +22,7 @@ export type Call = {
   };
   /** Of its database. The client may have selected another one by the time it ends. */
   readonly namespace: string;
+  readonly database: number;
   /** As `performance.now` has it. */
   readonly begunAt: number;
 };
@@ -47,6 +49,7 @@ const errorKindsMax = 128;
 const minus = 0x2d;
 
 export class CommandStats {
+  readonly monitors = new Monitors();
   commands = 0;
   errors = 0;
   /** Microseconds from which on a command is slow; below 0 = none is. */
@@ -65,9 +68,9 @@ export class CommandStats {
     this.#rejections = rejections;
   }
 
-  /** Whether commands that take no time to speak of must be timed, too. */
+  /** Whether every command must pass {@link ended}, however quick it is. */
   get timesAll(): boolean {
-    return this.slowUs >= 0 && this.slowUs < 100;
+    return (this.slowUs >= 0 && this.slowUs < 100) || !this.monitors.isEmpty;
   }
 
   /** Counts calls of GET and SET without a look at the clock. */
@@ -92,7 +95,9 @@ export class CommandStats {
   }
 
   /** @param reply undefined = the command has none */
-  ended({ command, words, client, namespace: own, begunAt }: Call, reply: Reply | undefined): void {
+  ended(call: Call, reply: Reply | undefined): void {
+    const { command, words, client, namespace: own, begunAt } = call;
+    if (!this.monitors.isEmpty) this.monitors.show(call);
     const counts = this.count(callName(command, words));
     if (reply !== undefined && this.#noteError(reply)) counts.failed++;
     // A rejected step of a transaction gives the same error to all its commands.
@@ -104,7 +109,7 @@ export class CommandStats {
     }
     // Waiting for others is not being slow.
     const mayBlock =
-      command.name === "wait" || ("waitMs" in command && command.waitMs !== undefined);
+      command.name.startsWith("wait") || ("waitMs" in command && command.waitMs !== undefined);
     const us = mayBlock ? 0 : 1000 * (performance.now() - begunAt);
     counts.us += us;
     if (this.slowUs < 0 || us < this.slowUs || command.name === "exec") return;
@@ -179,13 +184,9 @@ export function callName({ name, parts }: Described, words: Args): string {
 
 /** The words for the log: shortened copies, and none that may be a secret. */
 function keptOf({ name }: Described, words: Args): string[] {
-  const isSecret = (at: number): boolean =>
-    name === "config"
-      ? at > 2 && /pass|auth/i.test(textOf(words[at - 1] ?? bytesOf("")))
-      : at > 0 && ["auth", "hello"].includes(name);
   const count = words.length > wordsMax ? wordsMax - 1 : words.length;
   const kept = words.slice(0, count).map((word, at) => {
-    if (isSecret(at)) return "(redacted)";
+    if (isSecret(name, words, at)) return "(redacted)";
     const more = word.length - wordBytesMax;
     const head = textOf(more > 0 ? word.subarray(0, wordBytesMax) : word);
     return more > 0 ? `${head}... (${more} more bytes)` : head;

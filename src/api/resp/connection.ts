@@ -11,34 +11,23 @@ import type { ItemCommand } from "../../redis/commands/command.js";
 import type { CommandIndex } from "../../redis/commands/command-index.js";
 import type { Args } from "../../redis/types/args.js";
 import { type ErrorReply, errorReply, ok, type Reply } from "../../resp/reply.js";
-import type { ReplyWriter, RespVersion } from "../../resp/reply-writer.js";
+import type { ReplyWriter } from "../../resp/reply-writer.js";
 import { ProtocolError, RequestParser } from "../../resp/request-parser.js";
-import { ReadYourWrites } from "../../service/read-your-writes.js";
-import type { RequestQueue } from "../../service/request-context.js";
 import type { AccessGuard, Caller } from "../admission/guard.js";
 import type { RateLimiter, RateLimiters } from "../admission/rate-limiter.js";
 import type { TurnShare } from "../admission/turn-share.js";
 import { failureReply, notSignedIn, rateLimitError, refusalOf } from "./admission.js";
 import type { CommandBatch } from "./batch/command-batch.js";
 import type { RespFastPath } from "./batch/fast-path.js";
-import {
-  type Client,
-  type Command,
-  isClientCommand,
-  keptBytes,
-  type Services,
-  type Transaction,
-  type WatchedKey,
-} from "./client.js";
+import { type Client, type Command, isClientCommand, keptBytes, type Services } from "./client.js";
 import type { ClientMemory, Holder } from "./client-memory.js";
+import { ClientState } from "./client-state.js";
 import { isVisible } from "./client-visibility.js";
 import { CommandPipeline, type PipelineParts } from "./command-pipeline.js";
 import { type Call, callName } from "./command-stats.js";
 import { errorOf } from "./data.js";
 import type { Viewer } from "./peers.js";
 import { denialOf, readsAnyDatabase } from "./permissions.js";
-import { type Followed, nothingFollowed } from "./push/pubsub.js";
-import type { Tracker } from "./push/tracking.js";
 import { applyCaching } from "./push/tracking.js";
 import { type Due, RepliesDue } from "./replies-due.js";
 import { mayQueue, ScriptPipeline } from "./script-pipeline.js";
@@ -46,7 +35,6 @@ import { enqueue } from "./transaction-check.js";
 import { noteFailedWatch } from "./transaction-watch.js";
 import { Waits } from "./waiting.js";
 import { callerOn, hasRoomForMore, takeLeave, type Visitor, type Wire } from "./wire.js";
-import { WrittenShards } from "./written-shards.js";
 
 /** The parts of one client. */
 export type ConnectionOptions = {
@@ -80,37 +68,24 @@ const owedBytesMax = 8 * 1024 * 1024;
 /** Replies that may be due before a command that others may overtake holds them up, too. */
 const overtakenMax = 256;
 
-export class Connection implements Client, Holder {
+export class Connection extends ClientState implements Client, Holder {
   readonly id: number;
   readonly kind: "cluster" | "proxy";
   readonly address: string;
   readonly door: string;
   readonly since = Date.now();
   readonly services: Services;
-  readonly library = { name: "", version: "" };
-  name = "";
-  version: RespVersion = 2;
   database: number;
   namespace: string;
   caller: Caller | undefined;
   readonly #firstCaller: Caller | undefined;
   /** The namespaces that the caller could read at the last check; undefined = all. */
   #readable: NamespaceView | undefined;
-  readsCopies = false;
-  transaction: Transaction | undefined;
-  isExecuting = false;
-  queue: RequestQueue | undefined;
-  watched: WatchedKey[] = [];
-  tracker: Tracker | undefined;
-  readonly past = new ReadYourWrites();
-  readonly written = new WrittenShards();
   readonly waits: Waits;
-  lastCommand = "";
-  wantsReplies: Client["wantsReplies"] = "yes";
+  slotsGeneration: number;
   /** How often something has arrived. */
   arrivals = 0;
   heldBytes = 0;
-  followedBytes = 0;
   readonly isBrief: boolean;
   readonly isImporter: boolean;
   readonly #isOrdered: boolean;
@@ -119,7 +94,6 @@ export class Connection implements Client, Holder {
   readonly #socket: Wire;
   #bound: RateLimiter | undefined;
   readonly #parser = new RequestParser();
-  #followed: Followed | undefined;
   readonly #due = new RepliesDue(() => this.#wake());
   /** Made for the first command on items that has no quick answer. */
   #pipeline: CommandPipeline | undefined;
@@ -154,6 +128,7 @@ export class Connection implements Client, Holder {
   readonly #late: Uint8Array[] = [];
 
   constructor(socket: Wire, options: ConnectionOptions, shared: SharedParts) {
+    super();
     const { id, kind, door, services, visitor } = options;
     const { guard, bounds } = shared;
     this.#options = shared;
@@ -162,6 +137,7 @@ export class Connection implements Client, Holder {
     this.kind = kind;
     this.door = door;
     this.services = services;
+    this.slotsGeneration = kind === "cluster" ? services.cluster.generation() : 0;
     this.waits = new Waits(`${services.data.options.processName}-${id}`);
     this.address = `${socket.remoteAddress}:${socket.remotePort}`;
     this.database = visitor?.database ?? 0;
@@ -187,16 +163,9 @@ export class Connection implements Client, Holder {
     });
   }
 
-  get followed(): Followed {
-    this.#followed ??= nothingFollowed();
-    return this.#followed;
-  }
-
-  /** Whether it follows any channel. */
-  get isSubscriber(): boolean {
-    if (this.#followed === undefined) return false;
-    const { channel, pattern, shard } = this.#followed;
-    return channel.size + pattern.size + shard.size > 0;
+  /** Whether a request has started and has no reply yet. */
+  get isRunning(): boolean {
+    return this.#due.firstPending() !== undefined;
   }
 
   signIn(name: string | undefined, token: string): ErrorReply | undefined {
@@ -308,6 +277,7 @@ export class Connection implements Client, Holder {
 
   #unsubscribe(): void {
     this.services.pubsub.leaveAll(this);
+    this.services.stats.monitors.remove(this);
     if (this.tracker !== undefined) this.services.tracking.end(this.tracker);
   }
 
@@ -465,7 +435,8 @@ export class Connection implements Client, Holder {
     }
     if (queue === undefined && this.#scripts?.holdsUp(this, command, words)) return false;
     this.lastCommand = callName(command, words);
-    this.#call = { command, words, client: this, namespace, begunAt: performance.now() };
+    const { database } = queue?.selected ?? this;
+    this.#call = { command, words, client: this, namespace, database, begunAt: performance.now() };
     if (queue !== undefined) {
       this.#answer(enqueue(this, queue, { command, words }, parser.requestBytes));
       this.#kept = keptBytes(this);

@@ -22,6 +22,7 @@ import type {
   InvalidationService,
 } from "../../service/invalidation/invalidation.js";
 import type { KeyScan, ScannedKeys } from "../../service/key-scan.js";
+import type { ClusterView } from "./cluster-view.js";
 import type { DataClient } from "./data.js";
 import type { Databases } from "./databases.js";
 
@@ -45,6 +46,7 @@ export const everyKeyOf: KeyFilter = { pattern: emptyBytes, prefix: emptyBytes, 
 export type KeyspaceOptions = {
   readonly node: Pick<NodeDriver, "self" | "state" | "map" | "copies">;
   readonly keys: Pick<KeyScan, "scan">;
+  readonly cluster: Pick<ClusterView, "advertises">;
   readonly clock: Clock;
   readonly databases: Databases;
   readonly invalidations: Pick<InvalidationService, "invalidate">;
@@ -89,9 +91,8 @@ export class Keyspace {
     const mode = { past, readMode, isImporter, type: kind };
     const heads = { headBytes: kind || hasTypes ? headBytes : 0 };
     const what = { namespace, cursor, count, ...filter, ...heads, ...mode };
-    const { node } = this.#options;
     // Clients of a cluster ask each node for its own keys.
-    const isOwn = (shard: ShardId) => node.map().shards[shard]?.primary?.node === node.self;
+    const isOwn = (shard: ShardId) => this.#options.cluster.advertises(shard);
     const request = client.kind === "cluster" ? { ...what, includes: isOwn } : what;
     const answer = await new Promise<ScannedKeys | CacheError>((resolve) => {
       this.#options.keys.scan(request, this.#deadline(), resolve);

@@ -6,6 +6,7 @@ import { createServer, type Server, type Socket } from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
 import type { NodeDriver } from "../../driver/node.js";
 import { denial } from "../../model/access.js";
+import type { ShardId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import { userIn } from "../../model/user.js";
 import { openFilesMax } from "../../platform/descriptor-watch.js";
@@ -51,10 +52,11 @@ import type { MaybeAsync } from "./maybe-async.js";
 import { NamespaceFacts } from "./namespace-facts.js";
 import { awaitedKeys, NodeInfo } from "./node-info.js";
 import { type PeerRequest, Peers, type Published } from "./peers.js";
-import { Notifications } from "./push/notifications.js";
+import { announcedKey, Notifications } from "./push/notifications.js";
 import { PubSub } from "./push/pubsub.js";
 import { Tracking } from "./push/tracking.js";
 import { TrackingFeed } from "./push/tracking-feed.js";
+import { Readiness } from "./readiness.js";
 import { Rejections } from "./rejections.js";
 import { ScriptStore } from "./script-store.js";
 import { liveSettings, Settings } from "./settings.js";
@@ -161,31 +163,24 @@ export class RedisListener {
   }
 
   /**
-   * Ends all connections; what was answered still leaves. Busy clients have some time, in which
-   * they are sent to other nodes: an end in the middle would cost them a retry.
+   * Ends all connections. Every request that has started gets its reply first, so a client may
+   * resend the others. Busy clients have some time, in which they are redirected to other nodes.
    */
   async close(): Promise<void> {
-    const closed = this.#servers.map(
-      (server) => new Promise<void>((resolve) => server.close(() => resolve())),
-    );
-    const until = performance.now() + drainMs;
+    for (const server of this.#servers.splice(0)) server.close();
+    const begun = performance.now();
     const heard = new Map<Connection, number>();
-    while (this.#clients.size > 0 && performance.now() < until) {
+    while (this.#clients.size > 0) {
+      const ms = performance.now() - begun;
       for (const client of this.#clients.values()) {
-        if (heard.get(client) === client.arrivals) client.end();
+        const limitMs = client.isRunning ? limits.defaultDeadlineMs : drainMs;
+        if (ms > drainMs + limitMs) client.destroy();
+        else if (ms > drainMs || heard.get(client) === client.arrivals) client.end();
         heard.set(client, client.arrivals);
       }
       await delay(quietMs);
+      if (ms > drainMs + limits.defaultDeadlineMs) return;
     }
-    for (const client of this.#clients.values()) client.end();
-    const cut = setTimeout(() => {
-      for (const client of this.#clients.values()) client.destroy();
-    }, drainMs);
-    await Promise.all(closed);
-    // The servers do not know the connections that were taken over.
-    const cutAt = performance.now() + 2 * drainMs;
-    while (this.#clients.size > 0 && performance.now() < cutAt) await delay(quietMs);
-    clearTimeout(cut);
   }
 
   /** What all clients keep in memory. Other doors that read for them add to it. */
@@ -297,6 +292,12 @@ export class RedisListener {
       if (shard?.primary?.node === self) return node.shard(shard.id)?.mayServe() === true;
       return shard?.primary !== undefined;
     };
+    const cluster = new ClusterView({ self, map, peers, isServed });
+    const readiness = new Readiness(node, this.#clients);
+    node.onTick((now) => {
+      if (this.#open.has("cluster")) cluster.generation();
+      readiness.tick(now);
+    });
     const source = { map, clock, timers: node.options.ports.timers, polls: invalidations.polls };
     const tracking = new Tracking(slots, (consumer) => new TrackingFeed(source, consumer));
     const pubsub = new PubSub(peers, (name, namespace) => {
@@ -307,6 +308,12 @@ export class RedisListener {
       );
     });
     node.onTick((now) => pubsub.remote.tick(now));
+    pubsub.isForOtherNode = (published) => {
+      const key = node.state.settings.redisEvents === "node" ? announcedKey(published) : undefined;
+      if (key === undefined) return false;
+      const shard = map().slotTable[slots.slotsOf(published.namespace ?? "")(key)];
+      return !cluster.advertises(shard as ShardId);
+    };
     const databases = new Databases({ node, admin, clock });
     const notifications = new Notifications({ databases, slots, pubsub });
     node.options.engine.listen(notifications);
@@ -338,7 +345,15 @@ export class RedisListener {
         return shard?.primary?.node === self ? node.shard(shard.id) : undefined;
       },
     });
-    const keyspace = new Keyspace({ node, keys, clock, databases, invalidations, statistics });
+    const keyspace = new Keyspace({
+      cluster,
+      node,
+      keys,
+      clock,
+      databases,
+      invalidations,
+      statistics,
+    });
     const port = Number(advertised.slice(advertised.lastIndexOf(":") + 1)) || 0;
     const scripts = new ScriptStore(peers);
     const parts = { databases, tracking, scripts, stats, pubsub };
@@ -349,7 +364,8 @@ export class RedisListener {
       ...parts,
       data,
       keyspace,
-      cluster: new ClusterView({ self, map, peers, isServed }),
+      cluster,
+      readiness,
       info,
       settings: new Settings(liveSettings(stats, tracking)),
       commands: allCommands,

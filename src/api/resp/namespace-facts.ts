@@ -25,6 +25,8 @@ export type Facts = {
   readonly isUnused: boolean;
   /** Whether its writes cause keyspace notifications that somebody may receive. */
   readonly emitsEvents: () => boolean;
+  /** Whether its writes are on disk when a replica acknowledges them. */
+  readonly isSynced: boolean;
   /** Whether replicas may serve its reads. */
   readonly isReadNearby: boolean;
   /** Milliseconds for its scripts if they cannot move to the background; 0 = the usual limits. */
@@ -89,6 +91,7 @@ export class NamespaceFacts {
       isImported: imports.phaseOf(name) !== undefined,
       isUnused: databases.isUnused(name),
       emitsEvents: announcesCommands(config.keyspaceEvents) ? hasEventSubscribers : never,
+      isSynced: config.durable && settings.journal === "synced",
       isReadNearby: record !== undefined && readModeOf(record) !== "linearizable",
       longScriptMs: tag === undefined ? 0 : longMs,
     };

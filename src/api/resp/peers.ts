@@ -164,6 +164,15 @@ export class Peers {
     return this.#isMissed(node) ? undefined : this.#addresses.get(node)?.address || undefined;
   }
 
+  isReachable(node: NodeId): boolean {
+    return this.#options.isConnected(node);
+  }
+
+  /** The nodes that were just lost, and whose clients therefore stay here. */
+  missed(): NodeId[] {
+    return [...this.#lostAt.keys()].filter((node) => this.#isMissed(node));
+  }
+
   #isMissed(node: NodeId): boolean {
     const { isConnected, clock } = this.#options;
     if (isConnected(node)) {

@@ -30,8 +30,9 @@ const declared: readonly (readonly [CommandPermission, commands: string])[] = [
   [open, "auth hello quit reset"],
   [
     ownConnection,
-    `ping echo readonly readwrite asking multi exec discard unwatch wait unsubscribe punsubscribe
-     sunsubscribe client|id client|getname client|setname client|setinfo client|info client|reply
+    `ping echo readonly readwrite asking multi exec discard unwatch wait waitaof unsubscribe
+     punsubscribe sunsubscribe
+     client|id client|getname client|setname client|setinfo client|info client|reply
      client|caching client|getredir client|trackinginfo client|no-evict client|no-touch`,
   ],
   [{ ...read, databases: "argument" }, "select"],
@@ -58,6 +59,7 @@ const declared: readonly (readonly [CommandPermission, commands: string])[] = [
   // Each message and invalidation is checked against the database that it comes from.
   [readAny, "subscribe psubscribe ssubscribe client|tracking script|load script|exists"],
   [{ scope: "cluster", action: "write", databases: "every" }, "flushall"],
+  [{ scope: "node", action: "administer" }, "monitor"],
   [{ scope: "cluster", action: "operate" }, "script|flush"],
 ];
 

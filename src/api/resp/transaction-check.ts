@@ -49,7 +49,11 @@ function admitToTransaction(
   try {
     if (command.name !== "select") check(client, transaction.selected.namespace, command, words);
     else transaction.selected = client.services.databases.named(words[1], client.kind);
-    return undefined;
+    // Cluster clients look for a redirection here, and take an error of EXEC as final.
+    const [key] = client.kind === "cluster" ? keysOf(command, words) : [];
+    const moved = key && client.services.data.redirection(client, key);
+    transaction.failed ||= moved !== undefined;
+    return moved;
   } catch (error) {
     transaction.failed = true;
     if (error instanceof CacheError) return errorOf(error);

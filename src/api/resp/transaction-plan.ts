@@ -54,7 +54,9 @@ export type TransactionPlan = {
 export const bulkCommandsMin = 64;
 
 const neverBetweenUnits: readonly string[] = ["pubsub", "cluster", "connection"];
-const withoutItems = new Set("time role command module function slowlog wait unwatch".split(" "));
+const withoutItems = new Set(
+  "time role command module function slowlog wait waitaof unwatch".split(" "),
+);
 
 /** Whether a command reads and writes no items, so that it may run after those that follow it. */
 export function isIndependent(command: Command): boolean {

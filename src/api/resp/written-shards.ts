@@ -48,7 +48,8 @@ export class WrittenShards {
 
   /**
    * How many copies beside the primaries have all writes since the last call. It asks until they
-   * are `wanted`, the time is over, or nobody waits any more.
+   * are `wanted`, the time is over, or nobody waits any more. Below 0 = not even the primaries
+   * have confirmed them.
    */
   async copies(
     data: Data,
@@ -58,7 +59,7 @@ export class WrittenShards {
     const ended = new Promise<undefined>((resolve) => {
       signal.addEventListener("abort", () => resolve(undefined));
     });
-    let copies = 0;
+    let copies = unconfirmed;
     do {
       const counts = Promise.all(data.options.map().shards.map((one) => this.#count(data, one)));
       const round = await Promise.race([counts, ended]);
@@ -70,9 +71,9 @@ export class WrittenShards {
       const isGone = this.#last.length > shards.length && lastRenumbering(shards) > this.#since;
       if (isGone) written.push(lost);
       const inSync = shards.map(({ inSync }) => inSync.length - 1);
-      copies = Math.max(0, Math.min(...(written.length > 0 ? written : inSync)));
+      copies = Math.min(...(written.length > 0 ? written : inSync));
       // No wait brings back a write that a failover has lost.
-      if (copies >= wanted || written.includes(lost)) {
+      if (Math.max(0, copies) >= wanted || written.includes(lost)) {
         [this.#last, this.#earlier, this.#namespaces] = [[], undefined, []];
         this.#since = Number.POSITIVE_INFINITY;
         return copies;
@@ -103,12 +104,12 @@ export class WrittenShards {
       identity: undefined,
     } as const;
     const answer = await data.ask({ kind: "step", call, ...target, ...how });
-    if (answer instanceof CacheError || answer.kind !== "step") return 0;
+    if (answer instanceof CacheError || answer.kind !== "step") return unconfirmed;
     if (
       seen.some((sequence) => ordinalOf(sequence) !== ordinalOf(answer.fence.sequence as Sequence))
     ) {
       const check = await data.ask({ kind: "get", ...target, readMode: "linearizable", seen });
-      if (check instanceof CacheError) return check.code === "WRITE_LOST" ? lost : 0;
+      if (check instanceof CacheError) return check.code === "WRITE_LOST" ? lost : unconfirmed;
     }
     return answer.achieved - 1;
   }
@@ -129,3 +130,4 @@ export class WrittenShards {
 
 /** Stands for the copies of a write that no copy has. */
 const lost = -1;
+const unconfirmed = -2;

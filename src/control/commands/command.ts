@@ -33,7 +33,7 @@ import type {
   Slot,
 } from "../../model/ids.js";
 import { namespaceConfig } from "../../model/namespace-config.js";
-import { journalModes, settings } from "../../model/settings.js";
+import { eventScopes, journalModes, settings } from "../../model/settings.js";
 import { member, registration, shardExpectation } from "../../model/shard-map.js";
 import { grant } from "../../model/user.js";
 
@@ -113,6 +113,7 @@ const settingsChange = struct({
   journal: lackable(since(4, optional(word(journalModes)), undefined), undefined),
   recoveryTimeoutMs: lackable(since(4, optional(counter()), undefined), undefined),
   links: lackable(since(4, optional(text()), undefined), undefined),
+  redisEvents: lackable(since(5, optional(word(eventScopes)), undefined), undefined),
 });
 
 /** One change of the control state. Add new kinds at the end, with their version. */

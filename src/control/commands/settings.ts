@@ -13,7 +13,7 @@ import { placementRefusal, regionChange, timedForRegions } from "./region-settin
 export function applyChangeSettings(draft: Draft, command: ChangeSettings): CommandResult {
   const { leaseMs, leaseUsualMs, copies, returnWaitMs, links, ...others } = command.change;
   const { autoUpgrade, autoVoters, autoBalance, autoSplit, ...rest } = others;
-  const { journal, recoveryTimeoutMs, ...regional } = rest;
+  const { journal, recoveryTimeoutMs, redisEvents, ...regional } = rest;
   const refusal =
     leaseMs !== undefined && !isLease(leaseMs)
       ? malformed(`a lease of ${leaseMs} ms`)
@@ -33,6 +33,7 @@ export function applyChangeSettings(draft: Draft, command: ChangeSettings): Comm
   if (returnWaitMs !== undefined) settings = { ...settings, returnWaitMs };
   if (journal !== undefined) settings = { ...settings, journal };
   if (recoveryTimeoutMs !== undefined) settings = { ...settings, recoveryTimeoutMs };
+  if (redisEvents !== undefined) settings = { ...settings, redisEvents };
   if (links !== undefined) settings = { ...settings, links };
   if (leaseMs !== undefined) settings = withPatience(settings, leaseMs, leaseUsualMs);
   else if (regions.changes.length > 0) settings = timedForRegions(settings, before);
@@ -54,6 +55,7 @@ export function applyChangeSettings(draft: Draft, command: ChangeSettings): Comm
     links === undefined ? [] : [`links ${before.links || "none"} → ${links || "none"}`],
     journal === undefined ? [] : [`journal ${before.journal} → ${journal}`],
     recoveryTimeoutMs === undefined ? [] : [`recovery_timeout ${recoveryTimeoutMs} ms`],
+    redisEvents === undefined ? [] : [`redis_events ${redisEvents}`],
     regions.changes,
   ];
   draft.note({ kind: "settings", reason: changes.flat().join(", ") });

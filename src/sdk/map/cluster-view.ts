@@ -53,6 +53,8 @@ export type ClusterSettingsView = VersionView & {
   readonly journal: "off" | "written" | "synced";
   /** Milliseconds that durable namespaces wait for their last replicas; 0 = without limit. */
   readonly recoveryTimeoutMs: number;
+  /** Absent = Redis Cluster ports announce the keys of all nodes. */
+  readonly redisEvents?: "node";
   /** The linked clusters that `wait: "all"` waits for. Absent if there are none. */
   readonly links?: readonly string[];
   /** The multi-region settings; null without a home region. */
@@ -83,9 +85,17 @@ export function clusterSettingsOf(reply: cache.v1.ClusterSettings): ClusterSetti
   const general = { leaseMs, copies, ...automatic, returnWaitMs: reply.returnWait };
   const regions = reply.regions ? regionSettingsOf(reply.regions) : null;
   const links = reply.links.length > 0 ? { links: reply.links } : {};
+  const events = reply.redisEvents === "node" ? ({ redisEvents: "node" } as const) : {};
   const journal = (reply.journal || "off") as ClusterSettingsView["journal"];
   const durability = { journal, recoveryTimeoutMs: reply.recoveryTimeout };
-  return { ...versionViewOf(version, reply), ...general, ...durability, ...links, regions };
+  return {
+    ...versionViewOf(version, reply),
+    ...general,
+    ...durability,
+    ...links,
+    ...events,
+    regions,
+  };
 }
 
 export function regionSettingsOf(

@@ -191,7 +191,9 @@ async function compose(
     logger.info("node stopped");
     logger.flush();
   };
-  return { node, logger, leave: leaving(node, grpc), ...endings(node, stop) };
+  // A sealed node could only answer Redis clients with errors, which they do not retry.
+  const leave = (ms: number): Promise<void> => leaving(node, grpc)(ms).then(() => redis.close());
+  return { node, logger, leave, ...endings(node, stop) };
 }
 
 function logStart(config: NodeConfig, logger: NodeParts["logger"]): void {

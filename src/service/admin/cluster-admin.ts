@@ -34,6 +34,7 @@ const laterSettings = {
   auto_split: 3,
   journal: 4,
   recovery_timeout: 4,
+  redis_events: 5,
 };
 
 export class ClusterAdmin {

@@ -36,6 +36,7 @@ const defaults: Readonly<Record<(typeof clusterSettingNames)[number], string | n
   journal: defaultSettings.journal,
   recovery_timeout: durationText(defaultSettings.recoveryTimeoutMs),
   links: defaultSettings.links || "none",
+  redis_events: defaultSettings.redisEvents,
   home: defaultSettings.home || "none",
   survive: defaultSettings.survive,
   followers: defaultSettings.followers,

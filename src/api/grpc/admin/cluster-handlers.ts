@@ -59,6 +59,7 @@ function settingsMessage(
     returnWait: settings.returnWaitMs,
     journal: settings.journal,
     recoveryTimeout: settings.recoveryTimeoutMs,
+    redisEvents: settings.redisEvents,
     links: linksOf(settings),
     regions: settings.home === "" ? null : regionSettingsMessage(settings),
   };

@@ -16,6 +16,7 @@ function cluster(client: Client, words: Args): Reply | Promise<Reply> {
     );
   }
   const home = client.services.data.options.slots.homeOf(client.namespace)?.slot;
+  if (["SLOTS", "SHARDS", "NODES"].includes(name)) client.slotsGeneration = view.generation();
   switch (name) {
     case "SLOTS":
       return view.slots(home);

@@ -17,6 +17,8 @@ function ping(client: Client, words: Args): Reply | Promise<Reply> {
   if (isImporter && client.tracker !== undefined) {
     return services.tracking.caughtUp().then(() => pong);
   }
+  const error = services.readiness.error(client.kind);
+  if (error !== undefined) return error;
   const isSubscribed = Object.values(followed).some(({ size }) => size > 0);
   if (isSubscribed && version === 2) return ["pong", words[1] ?? ""];
   return words[1] ?? pong;
@@ -69,6 +71,7 @@ function hello(client: Client, words: Args): Reply {
 function reset(self: Client): Reply {
   const { pubsub, tracking, databases } = self.services;
   pubsub.leaveAll(self);
+  self.services.stats.monitors.remove(self);
   if (self.tracker !== undefined) tracking.end(self.tracker);
   self.tracker = undefined;
   self.wantsReplies = "yes";

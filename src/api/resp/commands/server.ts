@@ -3,35 +3,39 @@
 
 import { emptyBytes } from "../../../base/bytes.js";
 import { CacheError } from "../../../model/cache-error.js";
-import { literalPrefix, matchesGlob } from "../../../model/glob.js";
-import { keyIndexesOf } from "../../../redis/commands/command.js";
+import { literalPrefix } from "../../../model/glob.js";
 import { scanOptions } from "../../../redis/commands/key-scan.js";
-import {
-  type Args,
-  bytesOf,
-  CommandError,
-  syntaxError,
-  textOf,
-  upper,
-  wrongArity,
-} from "../../../redis/types/args.js";
+import { type Args, syntaxError, textOf, upper, wrongArity } from "../../../redis/types/args.js";
 import { errorReply, ok, type Reply } from "../../../resp/reply.js";
 import { cursorAt } from "../../../service/key-scan.js";
-import { type Client, type Command, clientCommands, isClientCommand } from "../client.js";
+import { type Client, clientCommands } from "../client.js";
 import { errorOf } from "../data.js";
 import { redisPolicyOf } from "../database/eviction-setting.js";
 import { everyKeyOf } from "../keyspace.js";
+import { command } from "./command-info.js";
 
 const none = emptyBytes;
 
 async function scan(client: Client, words: Args): Promise<Reply> {
   const { cursor, count, ...options } = scanOptions(words);
   const filter = { ...options, prefix: literalPrefix(options.pattern) };
-  const page = await client.services.keyspace.scan(client, cursor, count, filter);
+  const { keyspace, cluster } = client.services;
+  const page = await keyspace.scan(client, cursor, count, filter);
+  const next = page instanceof CacheError ? 0 : page.cursor;
+  if (client.kind === "cluster" && !cluster.continuesScan(client, cursor, next))
+    return outdated(client);
   if (page instanceof CacheError) return errorOf(page);
   const { keys, kinds } = page;
   const shown = kinds ? keys.flatMap((key, at) => [key, kinds[at] ?? "none"]) : keys;
   return [String(page.cursor), shown];
+}
+
+/** Most cluster clients refresh their slot map only after a redirection or a lost connection. */
+function outdated(client: Client): Reply {
+  client.end();
+  return errorReply(
+    "CLUSTERDOWN this node's slots have changed; refresh the slot map and scan again",
+  );
 }
 
 async function flush(client: Client, words: Args, all: readonly string[]): Promise<Reply> {
@@ -71,89 +75,6 @@ async function config(client: Client, words: Args): Promise<Reply> {
   }
 }
 
-/** Commands whose options may name more keys. */
-const keysInOptions = new Set(["sort", "sort_ro", "georadius", "georadiusbymember"]);
-
-/** COMMAND LIST: commands and their subcommands. A category is a group here. */
-function listed(commands: readonly Command[], words: Args): Reply {
-  const [, , option, by, wanted = none] = words;
-  const filter = upper(by);
-  const isValid = upper(option) === "FILTERBY" && ["MODULE", "ACLCAT", "PATTERN"].includes(filter);
-  if (words.length > 2 && (words.length !== 5 || !isValid)) throw new CommandError(syntaxError);
-  const value = textOf(wanted).toLowerCase();
-  return commands
-    .filter(({ group }) => filter !== "MODULE" && (filter !== "ACLCAT" || group === value))
-    .flatMap(({ name, parts = {} }) => [
-      name,
-      ...Object.keys(parts).map((part) => `${name}|${part}`),
-    ])
-    .filter((name) => filter !== "PATTERN" || matchesGlob(bytesOf(value), bytesOf(name)));
-}
-
-function flagsOf(command: Command): Reply[] {
-  const flags = [command.writes === true ? "write" : "readonly"];
-  if (isClientCommand(command)) flags.push("noscript");
-  const { keys, name } = command;
-  if ((keys !== undefined && !("first" in keys)) || keysInOptions.has(name))
-    flags.push("movablekeys");
-  return flags.map((text) => ({ kind: "status", text }));
-}
-
-/** A command as COMMAND describes it. */
-function described(command: Command): Reply {
-  const { name, arity, keys, group } = command;
-  const keyRange = keys !== undefined && "first" in keys ? keys : { first: 0, last: 0, step: 0 };
-  const { first, last, step } = keyRange;
-  const category: Reply = { kind: "status", text: `@${group}` };
-  return [name, arity, flagsOf(command), first, last, step, [category], [], [], []];
-}
-
-function documented({ name, summary, group }: Command): readonly [Reply, Reply] {
-  const entries: [Reply, Reply][] = [
-    ["summary", summary],
-    ["since", "1.0.0"],
-    ["group", group],
-  ];
-  return [name, { kind: "map", entries }];
-}
-
-function command(client: Client, words: Args): Reply {
-  const { commands } = client.services;
-  const names = words.slice(2).map((word) => textOf(word).toLowerCase());
-  const named = (name: string) => commands.find((one) => one.name === name);
-  switch (upper(words[1])) {
-    case "":
-      return commands.map(described);
-    case "COUNT":
-      return commands.length;
-    case "LIST":
-      return listed(commands, words);
-    case "INFO": {
-      if (names.length === 0) return commands.map(described);
-      return names.map((name): Reply => {
-        const command = named(name);
-        return command === undefined ? null : described(command);
-      });
-    }
-    case "DOCS": {
-      const chosen = names.length === 0 ? commands : names.flatMap((name) => named(name) ?? []);
-      return { kind: "map", entries: chosen.map(documented) };
-    }
-    // GETKEYS
-    default: {
-      const command = named(names[0] ?? "");
-      if (command === undefined) return errorReply("ERR Invalid command specified");
-      const rest = words.slice(2);
-      const keys = keyIndexesOf(command, rest).map((at) => rest[at] ?? none);
-      const mayHaveNone =
-        keys.length === 0 && command.group === "scripting" && command.keys !== undefined;
-      return keys.length > 0 || mayHaveNone
-        ? keys
-        : errorReply("ERR The command has no key arguments");
-    }
-  }
-}
-
 function time(): Reply {
   const now = Date.now();
   return [String(Math.floor(now / 1000)), String((now % 1000) * 1000)];
@@ -168,6 +89,8 @@ export const serverCommands = clientCommands("server", {
       serve: async (client, [, pattern = none]) => {
         const filter = { ...everyKeyOf, pattern, prefix: literalPrefix(pattern) };
         const keys = await client.services.keyspace.all(client, filter);
+        if (client.kind === "cluster" && !client.services.cluster.continuesScan(client, 0, 0))
+          return outdated(client);
         return keys instanceof CacheError ? errorOf(keys) : keys;
       },
     },
@@ -231,7 +154,10 @@ export const serverCommands = clientCommands("server", {
           sections.includes("keyspace") ? keyspace.exactSizes() : keyspace.sizes();
         const items = client.kind === "cluster" ? undefined : await sizes();
         // Job queues and tag-aware caches check the policy of their database.
-        const own = { maxmemory_policy: redisPolicyOf(databases.configOf(client.namespace)) };
+        const own = {
+          maxmemory_policy: redisPolicyOf(databases.configOf(client.namespace)),
+          connected_slaves: `${client.services.cluster.fewestBackups()}`,
+        };
         const isShown = (namespace: string): boolean => client.may("see", namespace);
         return { kind: "text", text: info.text(sections, items, own, isShown) };
       },
@@ -248,6 +174,17 @@ export const serverCommands = clientCommands("server", {
     {
       parts: { count: 2, docs: -2, getkeys: -4, info: -2, list: -2 },
       serve: command,
+    },
+  ],
+  monitor: [
+    1,
+    "Streams the commands that this node's clients complete.",
+    {
+      serve: (client) => {
+        if (client.isExecuting) return errorReply("ERR MONITOR is not allowed in a transaction");
+        client.services.stats.monitors.add(client);
+        return ok;
+      },
     },
   ],
   time: [1, "Returns the node's current time.", { serve: time }],

@@ -1,4 +1,4 @@
-// WAIT: blocks until enough replicas have the connection's writes (see ../written-shards.ts).
+// WAIT and WAITAOF: block until enough replicas have the connection's writes.
 
 import { needsVersion } from "../../../model/cluster-version.js";
 import { limits } from "../../../model/limits.js";
@@ -11,7 +11,28 @@ const versionNeeded = 3;
 const timerMsMax = 2 ** 31 - 1;
 
 async function wait(client: Client, [, count, timeout]: Args): Promise<Reply> {
-  const wanted = integerOf(count);
+  return Math.max(0, await replicas(client, integerOf(count), timeout));
+}
+
+/** Only with `journal=synced` does an acknowledgement mean that a write is on disk. */
+async function waitForDisks(client: Client, [, local, count, timeout]: Args): Promise<Reply> {
+  const [isLocal, wanted] = [integerOf(local) > 0, integerOf(count)];
+  if (client.services.data.options.facts.of(client.namespace).isSynced) {
+    const found = await replicas(client, wanted, timeout);
+    return found < 0 ? [0, 0] : [1, found];
+  }
+  if (!isLocal && integerOf(timeout) >= 0) return [0, 0];
+  const rule = "WAITAOF cannot be used when numlocal is set but appendonly is disabled";
+  throw new CommandError(
+    isLocal ? `ERR ${rule}: it needs durable=true and journal=synced` : "ERR timeout is negative",
+  );
+}
+
+async function replicas(
+  client: Client,
+  wanted: number,
+  timeout: Uint8Array | undefined,
+): Promise<number> {
   const ms = Number(bigintOf(timeout, "ERR timeout is not an integer or out of range"));
   if (ms < 0) throw new CommandError("ERR timeout is negative");
   if (ms >= 2 ** 63 - Date.now()) throw new CommandError("ERR timeout is out of range");
@@ -33,4 +54,5 @@ async function wait(client: Client, [, count, timeout]: Args): Promise<Reply> {
 
 export const waitCommands = clientCommands("server", {
   wait: [3, "Waits until enough replicas have the connection's writes.", { serve: wait }],
+  waitaof: [4, "Waits until the connection's writes are synced to disk.", { serve: waitForDisks }],
 });

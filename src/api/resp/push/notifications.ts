@@ -4,7 +4,7 @@
 import { concatBytes } from "../../../base/bytes.js";
 import type { RemovalCause, RemovalListener } from "../../../model/shard-store.js";
 import { announces, type KeyEvent } from "../../../redis/key-events.js";
-import { bytesOf } from "../../../redis/types/args.js";
+import { bytesOf, textOf } from "../../../redis/types/args.js";
 import type { OneSlots } from "../../../service/one-slots.js";
 import type { Databases } from "../databases.js";
 import type { Published } from "../peers.js";
@@ -85,4 +85,14 @@ export class Notifications implements RemovalListener {
 
 function sizeOf({ channel, message }: Published): number {
   return channel.length + message.length + messageBytes;
+}
+
+/** The key that a message announces; undefined = it is no keyspace notification. */
+export function announcedKey({ channel, message }: Published): Uint8Array | undefined {
+  const [prefix, kind] = /^__key(space|event)@\d+__:/.exec(textOf(channel.subarray(0, 32))) ?? [];
+  return kind === "event"
+    ? message
+    : kind === "space"
+      ? channel.subarray(prefix?.length)
+      : undefined;
 }

@@ -25,6 +25,7 @@ export type Followed = { readonly [Kind in ChannelKind]: Set<string> };
 const nameBytes = 200;
 
 export type Subscriber = {
+  readonly kind: "cluster" | "proxy";
   readonly followed: Followed;
   readonly caller: { readonly name: string | undefined } | undefined;
   /** Bytes of the names, with what it costs to keep them. */
@@ -44,6 +45,8 @@ const pushMicros = (bytes: number): number => 20 + bytes / 500;
 
 export class PubSub {
   readonly remote: RemoteSubscribers;
+  /** Whether a message is withheld from the clients of the cluster port. */
+  isForOtherNode: (message: Published) => boolean = () => false;
   readonly #peers: Peers;
   readonly #mayRead: (user: string, namespace: string) => boolean;
   readonly #deliveries = new Deliveries();
@@ -119,7 +122,9 @@ export class PubSub {
 
   *#delivery(messages: readonly Published[]): Delivery {
     let receivers = 0;
-    for (const { namespace, channel, message, isSharded } of messages) {
+    for (const published of messages) {
+      const { namespace, channel, message, isSharded } = published;
+      const excluded = this.isForOtherNode(published) ? "cluster" : undefined;
       const kind = isSharded ? "smessage" : "message";
       for (const { glob, value: followers } of this.#candidates(channel, isSharded)) {
         yield matchMicros;
@@ -127,7 +132,7 @@ export class PubSub {
         const items = glob ? ["pmessage", glob, channel, message] : [kind, channel, message];
         // A client that subscribes again during the delivery must not get the message twice.
         for (const one of [...followers]) {
-          if (!followers.has(one) || !mayHear(one, namespace)) continue;
+          if (!followers.has(one) || one.kind === excluded || !mayHear(one, namespace)) continue;
           one.push({ kind: "push", items });
           receivers++;
           yield pushMicros(message.length);

@@ -1,0 +1,37 @@
+import type { RespVersion } from "../../resp/reply-writer.js";
+import { ReadYourWrites } from "../../service/read-your-writes.js";
+import type { RequestQueue } from "../../service/request-context.js";
+import type { Client, Transaction, WatchedKey } from "./client.js";
+import { type Followed, nothingFollowed } from "./push/pubsub.js";
+import type { Tracker } from "./push/tracking.js";
+import { WrittenShards } from "./written-shards.js";
+
+export class ClientState {
+  readonly library = { name: "", version: "" };
+  name = "";
+  version: RespVersion = 2;
+  readsCopies = false;
+  transaction: Transaction | undefined;
+  isExecuting = false;
+  queue: RequestQueue | undefined;
+  watched: WatchedKey[] = [];
+  tracker: Tracker | undefined;
+  readonly past = new ReadYourWrites();
+  readonly written = new WrittenShards();
+  lastCommand = "";
+  wantsReplies: Client["wantsReplies"] = "yes";
+  followedBytes = 0;
+  #followed: Followed | undefined;
+
+  get followed(): Followed {
+    this.#followed ??= nothingFollowed();
+    return this.#followed;
+  }
+
+  /** Whether it follows any channel. */
+  get isSubscriber(): boolean {
+    if (this.#followed === undefined) return false;
+    const { channel, pattern, shard } = this.#followed;
+    return channel.size + pattern.size + shard.size > 0;
+  }
+}

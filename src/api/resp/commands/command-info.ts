@@ -1,0 +1,122 @@
+// COMMAND, by which cluster clients learn how to route each command.
+
+import { emptyBytes } from "../../../base/bytes.js";
+import { matchesGlob } from "../../../model/glob.js";
+import { keyIndexesOf } from "../../../redis/commands/command.js";
+import {
+  type Args,
+  bytesOf,
+  CommandError,
+  syntaxError,
+  textOf,
+  upper,
+} from "../../../redis/types/args.js";
+import { errorReply, type Reply } from "../../../resp/reply.js";
+import { type Client, type Command, isClientCommand } from "../client.js";
+
+const none = emptyBytes;
+
+/** Commands whose options may name more keys. */
+const keysInOptions = new Set(["sort", "sort_ro", "georadius", "georadiusbymember"]);
+
+/** COMMAND LIST: commands and their subcommands. A category is a group here. */
+function listed(commands: readonly Command[], words: Args): Reply {
+  const [, , option, by, wanted = none] = words;
+  const filter = upper(by);
+  const isValid = upper(option) === "FILTERBY" && ["MODULE", "ACLCAT", "PATTERN"].includes(filter);
+  if (words.length > 2 && (words.length !== 5 || !isValid)) throw new CommandError(syntaxError);
+  const value = textOf(wanted).toLowerCase();
+  return commands
+    .filter(({ group }) => filter !== "MODULE" && (filter !== "ACLCAT" || group === value))
+    .flatMap(({ name, parts = {} }) => [
+      name,
+      ...Object.keys(parts).map((part) => `${name}|${part}`),
+    ])
+    .filter((name) => filter !== "PATTERN" || matchesGlob(bytesOf(value), bytesOf(name)));
+}
+
+const keyspaceReads = new Set(["scan", "keys", "dbsize", "randomkey", "eval_ro", "evalsha_ro"]);
+const noKeys = { first: 0, last: 0, step: 0 };
+/** Sharded channels are routed like keys. */
+const channelRanges: Readonly<Record<string, typeof noKeys>> = {
+  spublish: { first: 1, last: 1, step: 1 },
+  ssubscribe: { first: 1, last: -1, step: 1 },
+  sunsubscribe: { first: 1, last: -1, step: 1 },
+};
+
+/** The flags that decide where clients send a command, and whether they may repeat it. */
+function flagsOf(command: Command): Reply[] {
+  const { keys, name, group, parts, writes = false } = command;
+  const isData = !isClientCommand(command);
+  const flags = {
+    write: writes && group !== "pubsub" && group !== "scripting",
+    readonly: isData ? !writes : keyspaceReads.has(name),
+    pubsub: group === "pubsub" && parts === undefined,
+    noscript: !isData,
+    blocking: isData ? command.waitMs !== undefined : name.startsWith("wait"),
+    movablekeys: (keys !== undefined && !("first" in keys)) || keysInOptions.has(name),
+  };
+  return Object.entries(flags).flatMap(([text, isSet]) => (isSet ? { kind: "status", text } : []));
+}
+
+/** The keys at fixed positions. */
+function keyRangeOf({ name, keys }: Command): typeof noKeys {
+  if (keys === undefined) return channelRanges[name] ?? noKeys;
+  if ("first" in keys) return keys;
+  const store = "store" in keys ? keys.store : undefined;
+  return store === undefined ? noKeys : { first: store, last: store, step: 1 };
+}
+
+/** A command as COMMAND describes it. */
+function described(command: Command): Reply {
+  const { name, arity, group } = command;
+  const { first, last, step } = keyRangeOf(command);
+  const category: Reply = { kind: "status", text: `@${group}` };
+  return [name, arity, flagsOf(command), first, last, step, [category], [], [], []];
+}
+
+function documented({ name, summary, group }: Command): readonly [Reply, Reply] {
+  const entries: [Reply, Reply][] = [
+    ["summary", summary],
+    ["since", "1.0.0"],
+    ["group", group],
+  ];
+  return [name, { kind: "map", entries }];
+}
+
+export function command(client: Client, words: Args): Reply {
+  const { commands } = client.services;
+  const names = words.slice(2).map((word) => textOf(word).toLowerCase());
+  const named = (name: string) => commands.find((one) => one.name === name);
+  switch (upper(words[1])) {
+    case "":
+      return commands.map(described);
+    case "COUNT":
+      return commands.length;
+    case "LIST":
+      return listed(commands, words);
+    case "INFO": {
+      if (names.length === 0) return commands.map(described);
+      return names.map((name): Reply => {
+        const command = named(name);
+        return command === undefined ? null : described(command);
+      });
+    }
+    case "DOCS": {
+      const chosen = names.length === 0 ? commands : names.flatMap((name) => named(name) ?? []);
+      return { kind: "map", entries: chosen.map(documented) };
+    }
+    // GETKEYS
+    default: {
+      const command = named(names[0] ?? "");
+      if (command === undefined) return errorReply("ERR Invalid command specified");
+      const rest = words.slice(2);
+      const keys = keyIndexesOf(command, rest).map((at) => rest[at] ?? none);
+      const mayHaveNone =
+        keys.length === 0 && command.group === "scripting" && command.keys !== undefined;
+      return keys.length > 0 || mayHaveNone
+        ? keys
+        : errorReply("ERR The command has no key arguments");
+    }
+  }
+}

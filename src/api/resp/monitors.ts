@@ -1,0 +1,66 @@
+// MONITOR: shows administrators the commands that this node's clients complete.
+
+import { type Args, textOf } from "../../redis/types/args.js";
+import type { Reply } from "../../resp/reply.js";
+
+type Monitor = { push(message: Reply): void; may(action: "administer"): boolean; end(): void };
+
+type Completed = {
+  readonly command: { readonly name: string };
+  readonly words: Args;
+  readonly database: number;
+  readonly client: { readonly address: string };
+};
+
+/** Escaping more would delay other clients. */
+const lineBytesMax = 64 * 1024;
+const escapes: Readonly<Record<string, string>> = {
+  "\n": "n",
+  "\r": "r",
+  "\t": "t",
+  '"': '"',
+  "\\": "\\",
+};
+
+export class Monitors {
+  readonly #all = new Set<Monitor>();
+
+  get isEmpty(): boolean {
+    return this.#all.size === 0;
+  }
+
+  add(monitor: Monitor): void {
+    this.#all.add(monitor);
+  }
+
+  remove(monitor: Monitor): void {
+    this.#all.delete(monitor);
+  }
+
+  show({ command: { name }, words, database, client }: Completed): void {
+    if (name === "monitor") return;
+    let text = `${(Date.now() / 1000).toFixed(6)} [${database} ${client.address}]`;
+    for (const [at, arg] of words.entries()) {
+      const room = lineBytesMax - text.length;
+      if (room <= 0) break;
+      const shown = isSecret(name, words, at) ? "(redacted)" : escaped(arg.subarray(0, room));
+      text += ` "${shown}${arg.length >= room ? "..." : ""}"`;
+    }
+    for (const monitor of this.#all) {
+      if (monitor.may("administer")) monitor.push({ kind: "status", text });
+      else monitor.end();
+    }
+  }
+}
+
+/** Whether an argument may be a credential. */
+export function isSecret(command: string, args: Args, at: number): boolean {
+  if (command !== "config") return at > 0 && (command === "auth" || command === "hello");
+  return at > 2 && /pass|auth/i.test(textOf(args[at - 1] as Uint8Array));
+}
+
+function escaped(bytes: Uint8Array): string {
+  return textOf(bytes).replace(/["\\]|[^ -~]/g, (char) => {
+    return `\\${escapes[char] ?? `x${char.charCodeAt(0).toString(16).padStart(2, "0")}`}`;
+  });
+}

@@ -1,0 +1,112 @@
+// npm run check:clients: Redis clients in four languages append numbers to lists on both ports, and
+// resend unanswered commands. A rolling restart may cause no error and no duplicate, and a `kill -9`
+// no loss. It needs Debian's python3-redis, ruby-redis, php-cli and php-redis.
+
+import { spawn } from "node:child_process";
+import { createInterface } from "node:readline";
+import { setTimeout as delay } from "node:timers/promises";
+import { fileURLToPath } from "node:url";
+import { Redis } from "ioredis";
+import { until } from "../eventually.js";
+import { Balancer } from "../queues/balancer.js";
+import { BenchCluster } from "../support/cluster.js";
+import { type BenchResult, type BenchWish, runBench, say } from "../support/command-line.js";
+
+const nodes = ["n1", "n2", "n3"];
+const lists = 16;
+const libraries = [
+  ["ioredis", process.execPath, "append.mjs"],
+  ["redis-py", "/usr/bin/python3", "append.py"],
+  ["redis-rb", "ruby", "append.rb"],
+  ["phpredis", "php", "append.php"],
+] as const;
+
+class Writer {
+  readonly name: string;
+  readonly acknowledged: string[] = [];
+  readonly errors: string[] = [];
+  readonly stop: () => void;
+
+  constructor([library, program, file]: (typeof libraries)[number], mode: string, ports: number[]) {
+    this.name = `${library}/${mode}`;
+    const path = fileURLToPath(new URL(`apps/${file}`, import.meta.url));
+    const child = spawn(program, [path, this.name, mode, ...ports.map(String)]);
+    child.stderr.resume();
+    child.on("error", (error) => say(`${this.name}: ${error.message}`));
+    this.stop = () => void child.kill("SIGKILL");
+    process.once("exit", this.stop);
+    createInterface(child.stdout).on("line", (line) => {
+      if (line.startsWith("ok ")) this.acknowledged.push(line.slice(3));
+      else this.errors.push(line);
+    });
+  }
+
+  /** Waits until it has written to every list again. */
+  async progress(): Promise<void> {
+    const goal = this.acknowledged.length + 2 * lists;
+    await until(`${this.name} writes`, () => this.acknowledged.length >= goal);
+  }
+
+  async audit(redis: Redis) {
+    const acknowledged = [...this.acknowledged];
+    const keys = Array.from({ length: lists }, (_, at) => `${this.name}:${at}`);
+    const stored = (await Promise.all(keys.map((key) => redis.lrange(key, 0, -1)))).flat();
+    const distinct = new Set(stored);
+    for (const error of new Set(this.errors)) say(`  ${this.name}: ${error}`);
+    return {
+      writes: acknowledged.length,
+      lost: acknowledged.filter((number) => !distinct.has(number)).length,
+      duplicates: stored.length - distinct.size,
+      errors: this.errors.splice(0).length,
+    };
+  }
+}
+
+async function check({ basePort }: BenchWish): Promise<BenchResult> {
+  await using cluster = await BenchCluster.start({ nodes: nodes.length, basePort, shards: 6 });
+  await cluster.client.admin.setNamespace("default", { write_concern: "insync" });
+  const ports = (offset: number) => nodes.map((_, at) => basePort + offset + at);
+  await using balancer = await Balancer.start(ports(50));
+  process.setMaxListeners(32);
+  const writers = libraries.flatMap((library) => [
+    new Writer(library, "proxy", [balancer.port]),
+    new Writer(library, "cluster", ports(150)),
+  ]);
+  const progress = () => Promise.all(writers.map((writer) => writer.progress()));
+  const rows = [];
+  try {
+    await progress();
+    for (const how of ["terminate", "kill"] as const) {
+      for (const node of how === "kill" ? nodes.slice(0, 1) : nodes) {
+        say(`${how} ${node}`);
+        const program = cluster.program(node);
+        program[how]();
+        await program.ended();
+        await delay(2000);
+        program.start();
+        await cluster.untilWhole();
+        await progress();
+      }
+      const redis = new Redis(balancer.port, "127.0.0.1");
+      for (const one of writers) rows.push({ how, client: one.name, ...(await one.audit(redis)) });
+      redis.disconnect();
+    }
+  } finally {
+    for (const writer of writers) writer.stop();
+  }
+  const text = rows
+    .map((row) =>
+      Object.entries(row)
+        .map((cell) => cell.join("="))
+        .join(" "),
+    )
+    .join("\n");
+  const isBroken = rows.some(
+    ({ how, lost, duplicates, errors }) =>
+      lost > 0 || (how === "terminate" && duplicates + errors > 0),
+  );
+  if (isBroken) throw new Error(`a guarantee was violated:\n${text}`);
+  return { versions: {}, text, record: { rows } };
+}
+
+runBench("check:clients", check, []);
