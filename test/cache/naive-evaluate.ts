@@ -57,7 +57,8 @@ export function expectedOf(model: RuledModel, request: MutationRequest, at: Mome
       const expiresAt = expiry(situation, request.ttl);
       if (live === undefined) return { kind: "answer", status: "MISS", version: 0 };
       const outcome = { status: "TOUCHED", value: 0, expiresAt } as const;
-      const insync = isInsync(situation, request.writeConcern, false);
+      const isShorter = expiresAt !== 0 && (live.expiresAt === 0 || expiresAt < live.expiresAt);
+      const insync = isShorter || isInsync(situation, request.writeConcern, false);
       return { kind: "apply", existed: true, insync, outcome, put: undefined };
     }
     default: {

@@ -1,6 +1,6 @@
 // npm run check:clients: Redis clients in four languages append numbers to lists on both ports, and
-// resend unanswered commands. A rolling restart may cause no error and no duplicate, and a `kill -9`
-// no loss. It needs Debian's python3-redis, ruby-redis, php-cli and php-redis.
+// resend unanswered commands. A rolling restart may cause no error and no duplicate, and a `kill
+// -9` no loss. It needs Debian's python3-redis, ruby-redis, php-cli and php-redis.
 
 import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";

@@ -6,6 +6,13 @@ import { redis8 } from "./differential/servers.js";
 import { startRedisNode } from "./redis-node.js";
 
 type Info = [string, number, string[], number, number, number] | null;
+/** Redis describes their keys for each subcommand, and Holdfast once, as Redis 6 did. */
+const subcommands: Record<string, string> = {
+  object: "object|freq",
+  memory: "memory|usage",
+  xgroup: "xgroup|create",
+  xinfo: "xinfo|stream",
+};
 const routing = ["write", "readonly", "pubsub", "blocking", "movablekeys"];
 
 it.skipIf(redis8 === undefined)("reports the arity, flags and keys that Redis does", async () => {
@@ -16,10 +23,17 @@ it.skipIf(redis8 === undefined)("reports the arity, flags and keys that Redis do
     .filter((name) => !/^holdfast\.|^delifeq$/.test(name));
   const [ours, theirs] = await Promise.all(
     [node, redis].map(async (server) => {
-      const infos = (await server.client().call("COMMAND", "INFO", ...names)) as Info[];
+      const infos = (await server
+        .client()
+        .call(
+          "COMMAND",
+          "INFO",
+          ...names.map((name) => (server === redis && subcommands[name]) || name),
+        )) as Info[];
       return infos.map((info) => {
         const [name, arity, flags, ...keys] = info ?? expect.unreachable();
-        return `${name} ${arity} ${routing.filter((flag) => flags.includes(flag))} ${keys.slice(0, 3)}`;
+        const head = name.includes("|") ? `${name.split("|")[0]} -2` : `${name} ${arity}`;
+        return `${head} ${routing.filter((flag) => flags.includes(flag))} ${keys.slice(0, 3)}`;
       });
     }),
   );

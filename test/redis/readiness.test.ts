@@ -7,7 +7,7 @@ import { defaultSettings } from "../../src/model/settings.js";
 
 function nodeWith(settings = {}) {
   const config = { ...newNamespaceConfigAt(5), ...settings };
-  const namespaces = new Map([["default", { name: "default", config }]]);
+  const namespaces = new Map([["default", { hasReadMode: true, config }]]);
   const state = { settings: defaultSettings, namespaces, shards: [{ primary: { node: "n1" } }] };
   const node = { self: "n1", leaving: false, holdsLease: vi.fn(), state };
   const end = vi.fn();

@@ -82,7 +82,8 @@ async function run(node: RedisNode, mode: Mode, commands: readonly Command[]): P
     const text = JSON.stringify(
       isError(reply) ? reply : normalize(reply, commands[at] ?? [], epoch),
     );
-    return `${commands[at]?.[0]} ${text.replace(/null \w+/g, "null").replace(/":-?\d{16,}"/g, "large")}`;
+    const common = text.replace(/null \w+/g, "null").replace(/":-?\d{16,}"/g, "large");
+    return `${commands[at]?.[0]} ${common}`;
   });
 }
 
@@ -196,6 +197,22 @@ it("does not let a repeated read see a later write", async () => {
   (held.mock.contexts[0] as ShardAnswers).demote();
   settle.mockRestore();
   expect(await replies).toEqual([expect.stringMatching(/^-INDETERMINATE/), null, "OK"]);
+});
+
+it("invalidates a cached field although the client has read the changed key since", async () => {
+  using reader = open(nodesOf("fields")[0]);
+  using writer = open(nodesOf("fields")[0]);
+  await writer.call("HSET", "fields", "a", 1, "b", 1);
+  await reader.pipeline([
+    ["HELLO", 3],
+    ["CLIENT", "TRACKING", "ON"],
+    ["HGET", "fields", "a"],
+  ]);
+  // The feed pauses after an event, so the second read comes before the next one.
+  await writer.call("SET", "{fields}other", 1);
+  await writer.call("HSET", "fields", "a", 2);
+  await reader.call("HGET", "fields", "b");
+  await eventually(() => expect(reader.pushed).toContainEqual(["invalidate", ["fields"]]));
 });
 
 it("announces only a node's own keys on its cluster port with redis_events=node", async () => {

@@ -21,14 +21,14 @@ it("finds two primaries when clock rates differ by more than the bound", () => {
   expect(failure?.by).toBe("I7");
 });
 
-it("finds with the split-brain probe two primaries beyond the bound, and none within it", async () => {
+it("finds two primaries beyond the clock drift bound, and none within it", async () => {
   const beyond = [1, 2, 3].map((seed) => runDirected(splitBrainBeyondBound, seed).failure?.by);
   expect(beyond).toContain("I7");
   for (const seed of [1, 2, 3])
     expect((await runScenario("split-brain", seed)).failure).toBeUndefined();
 });
 
-it("shows what is lost by contract: asynchronous writes, and all in-sync copies at once", async () => {
+it("permits the loss of asynchronous writes, and of all in-sync replicas at once", async () => {
   for (const name of ["async-loss", "all-copies-lost", "last-in-sync-lost"]) {
     for (const seed of [1, 2])
       expect((await runScenario(name, seed)).failure, name).toBeUndefined();

@@ -1,5 +1,5 @@
-// The faults that Redis clients meet in the simulator, and what each may cost them. The runner heals
-// links and starts missing nodes afterwards.
+// The faults that Redis clients meet in the simulator, and what each may cost them. The runner
+// heals links and starts missing nodes afterwards.
 
 import type { Random } from "../../../src/base/random.js";
 import type { Tolerance } from "../../protocols/checkers/finding.js";

@@ -64,7 +64,10 @@ export class AsyncRuntime implements Disposable {
     };
   }
 
-  /** Runs the world until the work has ended. @throws {Error} if that takes longer than the limit */
+  /**
+   * Runs the world until the work has ended.
+   * @throws {Error} if that takes longer than the limit
+   */
   async run<T>(work: Promise<T>, limitMs: number): Promise<T> {
     const cluster = this.#cluster;
     const end = cluster.now + limitMs;

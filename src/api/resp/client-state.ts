@@ -1,3 +1,5 @@
+// What a Redis client's commands have set up on its connection. client.ts describes the fields.
+
 import type { RespVersion } from "../../resp/reply-writer.js";
 import { ReadYourWrites } from "../../service/read-your-writes.js";
 import type { RequestQueue } from "../../service/request-context.js";

@@ -20,6 +20,7 @@ import { failureReply } from "./admission.js";
 import { type Attempts, mayAttempt } from "./batch/attempts.js";
 import type { JoinedStep, JoinedWrites, Member } from "./batch/joined-writes.js";
 import type { Client, Command } from "./client.js";
+import { isScript } from "./commands/scripting.js";
 import type { StepAnswer } from "./data.js";
 import type { MaybeAsync } from "./maybe-async.js";
 import type { Facts } from "./namespace-facts.js";
@@ -93,7 +94,7 @@ export class CommandPipeline {
     if (!this.#replies.isOrdered) return false;
     // Subscribers react by reading, perhaps from a replica or after a failover.
     // ⚑ publish-follows-writes
-    if (command.group === "pubsub" && this.#unacknowledged > 0) return true;
+    if (this.#unacknowledged > 0 && mayPublish(command, this.#client)) return true;
     return this.isBusy && !isStateless(command, args);
   }
 
@@ -236,8 +237,12 @@ export class CommandPipeline {
     if (!(answer instanceof Promise)) {
       finish(answer);
       if (queue.length > 0) this.#queues.hold(slot, Promise.resolve(), queue);
-    } else if (isApplied) this.#awaitReplicas(answer.then(finish));
-    else this.#queues.hold(slot, answer.then(finish), queue);
+    } else if (isApplied) {
+      // Later commands have started, so these must not run again.
+      this.#awaitReplicas(
+        answer.then((ended) => this.#completeShared(commands, ended, undefined, from)),
+      );
+    } else this.#queues.hold(slot, answer.then(finish), queue);
   };
 
   #startQueued(queue: SlotCommand[]): Promise<unknown> | undefined {
@@ -290,6 +295,7 @@ export class CommandPipeline {
     // ⚑ repeatable-holds-slot
     const isRepeatable = command.writes !== true || isNativeDelete(command, facts);
     if (isRepeatable || !wasLocal || facts.isUnused || facts.isRelayed) return running;
+    if (facts.config.writePolicy !== "cache") return running;
     // It may be waiting for the lease, for eviction or for a long operation.
     if (writesInWait() !== before || primaryOf(slot)?.mayServe() !== true) return running;
     this.#awaitReplicas(running);
@@ -331,7 +337,7 @@ export class CommandPipeline {
   #completeShared(
     commands: readonly SlotCommand[],
     answer: StepAnswer,
-    queue: SlotCommand[],
+    queue: SlotCommand[] | undefined,
     from = 0,
   ): void {
     let done = 0;
@@ -339,14 +345,16 @@ export class CommandPipeline {
       for (const one of commands.slice(0, answer.replies.length - from)) {
         this.#complete(one, answer.replies[from + done++] ?? null);
       }
-      if (done === 0 && commands[0] !== undefined) commands[0].isAlone = true;
-    } else if (refusalsOfOne.has(answer.code)) {
-      for (const one of commands) one.isAlone = true;
+      // A step that ends early is not sent much more than it takes.
+      const next = commands[done];
+      if (next !== undefined) next.sharedMax = Math.max(1, 4 * done);
+    } else if (queue !== undefined && refusalsOfOne.has(answer.code)) {
+      for (const one of commands) one.sharedMax = 1;
     } else {
       for (const one of commands) this.#complete(one, answer);
       return;
     }
-    if (done < commands.length) queue.unshift(...commands.slice(done));
+    if (done < commands.length) queue?.unshift(...commands.slice(done));
   }
 
   #complete({ due, resolve }: SlotCommand, reply: Reply): void {
@@ -377,11 +385,16 @@ function slotCommand(
     isPart,
     due: undefined,
     resolve: undefined,
-    isAlone: false,
+    sharedMax: undefined,
   };
 }
 
 /** Whether a command changes nothing about the connection that a queued command still reads. */
 function isStateless({ name }: Command, args: Args): boolean {
   return name === "ping" || name === "echo" || (name === "client" && upper(args[1]) === "CACHING");
+}
+
+function mayPublish(command: Command, client: Client): boolean {
+  if (command.name !== "exec") return command.group === "pubsub" || isScript(command);
+  return client.transaction?.queued.some((one) => mayPublish(one.command, client)) === true;
 }

@@ -212,6 +212,9 @@ export class Connection extends ClientState implements Client, Holder {
     if (before !== undefined) this.#due.insert(message, before);
     else if (kind === "invalidation") this.#due.pushInvalidation(message, this.version);
     else this.#due.push(message, this.version);
+    // The change may be that of a later command, and so concern the replies in between.
+    if (this.#answering && !this.#due.isLast(this.#answering))
+      this.#due.push(message, this.version);
     const unread = this.#socket.writableLength + this.#due.bytes;
     if (unread > limits.respUnreadBytesMax) {
       this.cut(`subscriber output buffer limit exceeded (${unread} bytes unread)`);

@@ -1,5 +1,5 @@
-// Sends a Redis client's atomic operations (steps) to the shards' primaries, and passes on what they
-// report: invalidations, keyspace events, messages and log positions.
+// Sends a Redis client's atomic operations (steps) to the shards' primaries, and passes on what
+// they report: invalidations, keyspace events, messages and log positions.
 
 import { emptyBytes } from "../../base/bytes.js";
 import { after } from "../../base/time.js";

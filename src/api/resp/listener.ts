@@ -300,20 +300,7 @@ export class RedisListener {
     });
     const source = { map, clock, timers: node.options.ports.timers, polls: invalidations.polls };
     const tracking = new Tracking(slots, (consumer) => new TrackingFeed(source, consumer));
-    const pubsub = new PubSub(peers, (name, namespace) => {
-      const user = userIn(node.state.users, name);
-      return (
-        user !== undefined &&
-        denial({ kind: "user", name, grants: user.grants }, "read", namespace) === undefined
-      );
-    });
-    node.onTick((now) => pubsub.remote.tick(now));
-    pubsub.isForOtherNode = (published) => {
-      const key = node.state.settings.redisEvents === "node" ? announcedKey(published) : undefined;
-      if (key === undefined) return false;
-      const shard = map().slotTable[slots.slotsOf(published.namespace ?? "")(key)];
-      return !cluster.advertises(shard as ShardId);
-    };
+    const pubsub = this.#createPubSub(cluster);
     const databases = new Databases({ node, admin, clock });
     const notifications = new Notifications({ databases, slots, pubsub });
     node.options.engine.listen(notifications);
@@ -371,6 +358,25 @@ export class RedisListener {
       commands: allCommands,
       clients: this.#clients as ReadonlyMap<number, Client>,
     };
+  }
+
+  #createPubSub(cluster: ClusterView): PubSub {
+    const { node, slots } = this.#options;
+    const pubsub = new PubSub(this.#peers, (name, namespace) => {
+      const user = userIn(node.state.users, name);
+      return (
+        user !== undefined &&
+        denial({ kind: "user", name, grants: user.grants }, "read", namespace) === undefined
+      );
+    });
+    node.onTick((now) => pubsub.remote.tick(now));
+    pubsub.isForOtherNode = (published) => {
+      const key = node.state.settings.redisEvents === "node" ? announcedKey(published) : undefined;
+      if (key === undefined) return false;
+      const shard = node.map().slotTable[slots.slotsOf(published.namespace ?? "")(key)];
+      return !cluster.advertises(shard as ShardId);
+    };
+    return pubsub;
   }
 
   /** Carries out what another node's door asks for. */

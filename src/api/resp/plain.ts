@@ -54,7 +54,9 @@ export function runNative(
   });
 }
 
-/** A native delete has no identity and may be applied twice, so it is used only where no step is. */
+/**
+ * A native delete has no identity and may be applied twice, so it is used only where no step is.
+ */
 export function isNativeDelete({ operation }: ItemCommand, facts: Facts): boolean {
   if (operation !== "delete") return false;
   return facts.config.writePolicy !== "cache" || facts.clusterVersion < stepsSince;

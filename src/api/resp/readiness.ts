@@ -1,5 +1,5 @@
-// Sends Redis clients and load balancers away from a node that cannot serve: it fails PING and closes
-// their connections.
+// Sends Redis clients and load balancers away from a node that cannot serve: it fails PING and
+// closes their connections.
 
 import type { Instant } from "../../base/time.js";
 import { readModeOf } from "../../control/state/control-state.js";

@@ -57,6 +57,10 @@ export class RepliesDue {
     return this.#all[0] === due;
   }
 
+  isLast(due: Due): boolean {
+    return this.#all.at(-1) === due;
+  }
+
   /** Keeps a place for the reply to a request of so many bytes. */
   open(bytes: number, isUnwanted: boolean, version: RespVersion): Due {
     const due: Due = { reply: undefined, bytes, isUnwanted, version, call: undefined };

@@ -14,6 +14,8 @@ const readsMax = 512;
 const stepBytesMax = 256 * 1024;
 /** The cluster version from which on a step may be a pipeline. */
 const pipelinesSince = 3;
+/** Older primaries end a step of reads after a few kilobytes. */
+const readPipelinesSince = 5;
 
 /** Refusals that one command of a step may have caused. The step has had no effect. */
 export const refusalsOfOne: ReadonlySet<ErrorCode | undefined> = new Set([
@@ -52,6 +54,11 @@ export function mayJoin({ writes, waitMs, group }: ItemCommand, facts: Facts): b
  * an import's source may serve it, or no step can carry several.
  */
 export function isUnorderedRead({ command }: SlotCommand, client: Client, facts: Facts): boolean {
+  if (isServedElsewhere(command, client, facts)) return true;
+  return command.writes !== true && facts.clusterVersion < readPipelinesSince;
+}
+
+function isServedElsewhere(command: ItemCommand, client: Client, facts: Facts): boolean {
   if (command.writes === true) return false;
   if (command.operation === "get" && facts.config.origin === "read_through") return true;
   return client.readMode !== "linearizable" || !hasPipelines(facts);
@@ -67,10 +74,11 @@ export function sharedLength(queue: readonly SlotCommand[], client: Client, fact
     return 1;
   let bytes = 0;
   const end = queue.findIndex((one, at) => {
-    const { command, args, isAlone, isTracked } = one;
+    const { command, args, isTracked } = one;
     for (const arg of args) bytes += arg.length;
-    if (at === (isWrite ? writesMax : readsMax) || bytes > stepBytesMax || isAlone) return true;
-    if (isUnorderedRead(one, client, facts)) return true;
+    if (at === (isWrite ? writesMax : readsMax) || bytes > stepBytesMax || at === first.sharedMax)
+      return true;
+    if (isServedElsewhere(command, client, facts)) return true;
     if (isWrite) return !mayShareStep(command, args);
     return command.writes === true || isTracked !== first.isTracked;
   });

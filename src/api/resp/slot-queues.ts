@@ -23,14 +23,14 @@ export type SlotCommand = {
   due: Due | undefined;
   /** Takes the reply of a part. */
   resolve: ((reply: Reply) => void) | undefined;
-  /** Whether a step that it shared was rejected, or left it out. */
-  isAlone: boolean;
+  /** The most commands of a step that starts with it, after one was rejected or ended early. */
+  sharedMax: number | undefined;
 };
 
 export type QueueHost = {
   /**
-   * Starts the first commands of a slot's queue and removes them from it. Returns a promise if later
-   * ones have to wait; commands may be put back until it resolves.
+   * Starts the first commands of a slot's queue and removes them from it. Returns a promise if
+   * later ones have to wait; commands may be put back until it resolves.
    */
   start(queue: SlotCommand[]): Promise<unknown> | undefined;
   /** Whether the client has read enough replies for this command to start. */

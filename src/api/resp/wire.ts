@@ -19,7 +19,9 @@ export type Wire = {
   /** Sends what it can at once, and keeps nothing. Returns how many bytes that were. */
   writeNow?(bytes: Uint8Array, start: number, length: number): number;
   once(event: "close", listener: () => void): unknown;
-  /** An importer's wire gets only whole replies. Returns false when more should wait for `drain`. */
+  /**
+   * An importer's wire gets only whole replies. Returns false when more should wait for `drain`.
+   */
   write(bytes: Uint8Array): boolean;
   end(done: () => void): unknown;
   destroy(): unknown;

@@ -149,18 +149,7 @@ export class ShardDriver {
     const run = (request: DataRequest, call: ShardCall): boolean => this.execute(request, call);
     this.#waits = new ShardWaits({ store, waiters, mayServe, run });
     this.#flushes = new ShardFlushes({ slots: () => this.#slots(), ...shared });
-    this.#writes = new ShardWrites({
-      driver: this,
-      node: options,
-      answers: this.#answers,
-      demands: this.#demands,
-      loads: this.#loads,
-      waits: this.#waits,
-      dirty: () => options.dirty(this),
-      append: (records, now, cause) => this.#append(records, now, cause),
-      evict: (evictions, now) => this.#evict(evictions, now),
-      replyContext: (now, sequence) => this.#replyContext(now, sequence),
-    });
+    this.#writes = this.#createWrites(options);
     this.row = new ShardFastPath({
       uses: this.uses,
       sampler: hotKeys.sampler,
@@ -173,6 +162,21 @@ export class ShardDriver {
       appended: (records, now) => this.#appended(records, now),
       ...shared,
       mayServe: () => this.mayServe() && this.#gate.isOpen(this.#record),
+    });
+  }
+
+  #createWrites(options: ShardDriverOptions): ShardWrites {
+    return new ShardWrites({
+      driver: this,
+      node: options,
+      answers: this.#answers,
+      demands: this.#demands,
+      loads: this.#loads,
+      waits: this.#waits,
+      dirty: () => options.dirty(this),
+      append: (records, now, cause) => this.#append(records, now, cause),
+      evict: (evictions, now) => this.#evict(evictions, now),
+      replyContext: (now, sequence) => this.#replyContext(now, sequence),
     });
   }
 

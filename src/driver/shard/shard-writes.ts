@@ -1,3 +1,6 @@
+// Runs a write or atomic operation on a shard's primary: evaluates it, checks locks and replicas,
+// logs its records, and responds once replication and the lease allow it. Hot path: bench:mix.
+
 import type { Instant } from "../../base/time.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { DataRecord } from "../../model/data-record.js";
@@ -61,7 +64,9 @@ export class ShardWrites {
     this.#parts = parts;
   }
 
-  /** Calls `respond` once, unless it returns false. The caller has checked that the shard serves. */
+  /**
+   * Calls `respond` once, unless it returns false. The caller has checked that the shard serves.
+   */
   run(request: MutationRequest, call: ShardCall): boolean {
     const { driver, node, waits, dirty } = this.#parts;
     const { replica, store, uses } = driver;

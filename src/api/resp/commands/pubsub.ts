@@ -56,7 +56,9 @@ function telling(tells: Tells): Pick<ClientCommand, "serve" | "tells" | "isForSu
   };
 }
 
-/** Nodes generate keyspace events only for known subscribers, so the confirmation waits for that. */
+/**
+ * Nodes generate keyspace events only for known subscribers, so the confirmation waits for that.
+ */
 function subscribing(kind: ChannelKind): ReturnType<typeof telling> {
   const row = telling(follow(kind));
   const serveLater = async (client: Client, args: Args): Promise<Reply> => {

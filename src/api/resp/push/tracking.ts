@@ -213,7 +213,9 @@ export class Tracking {
     if (record === undefined || !isKnown || !this.#feed.covers(slot)) {
       this.#leave(tracker, name);
       tracker.forget([seen.key]);
-    } else if (reading !== undefined) reading.version = version;
+    } else if (reading !== undefined && tracker.mode === "bcast") reading.version = version;
+    // It may still cache another field as of an earlier read.
+    else if (reading !== undefined) reading.version ??= version;
   }
 
   /** A client that keeps the key is told when it expires. */
@@ -233,6 +235,8 @@ export class Tracking {
   }
 
   #note(tracker: Tracker, name: string, version?: Sequence): void {
+    // Commands still run after their client has disconnected.
+    if (!this.#trackers.has(tracker)) return;
     const readers = this.#readers.get(name) ?? new Map<Tracker, Reading>();
     this.#readers.set(name, readers);
     if (!readers.has(tracker)) readers.set(tracker, { version, changedAt: 0, due: undefined });
