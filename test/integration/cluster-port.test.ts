@@ -78,7 +78,12 @@ async function observe({ ports: [first = 0] }: Subject, failed: readonly number[
     const foreign = view.slots.findIndex((owner) => owner !== port);
     const requests = [["MULTI"], ["GET", keys[foreign] ?? ""], ["EXEC"], ["WAITAOF", 0, 0, 0]];
     const aborted = "-EXECABORT Transaction discarded because of previous errors.";
-    expect(await client.pipeline(requests)).toEqual(["OK", replies[foreign], aborted, [0, expect.any(Number)]]);
+    expect(await client.pipeline(requests)).toEqual([
+      "OK",
+      replies[foreign],
+      aborted,
+      [0, expect.any(Number)],
+    ]);
   }
 }
 
@@ -105,7 +110,9 @@ async function scenario(subject: Subject): Promise<void> {
 
 it.skipIf(redis8 === undefined)("Redis Cluster reports what it serves", async () => {
   const start = async () => {
-    const settings = `--cluster-enabled yes --cluster-node-timeout 2000 ` + `--cluster-port ${await freePort()} --repl-diskless-sync-delay 0`;
+    const settings =
+      "--cluster-enabled yes --cluster-node-timeout 2000 " +
+      `--cluster-port ${await freePort()} --repl-diskless-sync-delay 0`;
     return RedisProcess.start({ program: redis8, flags: settings.split(" ") });
   };
   await using first = await start();
@@ -121,13 +128,15 @@ it.skipIf(redis8 === undefined)("Redis Cluster reports what it serves", async ()
     );
   await cli(`create ${ports.map((port) => `127.0.0.1:${port}`).join(" ")}`);
   await cli(
-    `add-node 127.0.0.1:${replica.port} 127.0.0.1:${victim.port} ` + `--cluster-slave --cluster-master-id ${last}`,
+    `add-node 127.0.0.1:${replica.port} 127.0.0.1:${victim.port} ` +
+      `--cluster-slave --cluster-master-id ${last}`,
   );
   await scenario({
     ports,
     move: () =>
       cli(
-        `reshard 127.0.0.1:${first.port} --cluster-from ${from} --cluster-to ${to} ` + `--cluster-slots ${Math.min(...keys.map(slotOfText)) + 1}`,
+        `reshard 127.0.0.1:${first.port} --cluster-from ${from} --cluster-to ${to} ` +
+          `--cluster-slots ${Math.min(...keys.map(slotOfText)) + 1}`,
       ),
     kill: () => process.kill(victim.pid, "SIGKILL"),
     restart: () => victim.restart(),

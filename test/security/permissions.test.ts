@@ -70,7 +70,7 @@ const users = {
     here: "see read write operate",
     any: "read",
     every: "write",
-    cluster: "see operate",
+    cluster: "see operate administer",
   },
 } as const;
 /** `revoked` loses its token after it has connected. */
@@ -130,7 +130,7 @@ describe.each(["proxy", "cluster"] as const)("over the %s port", (port) => {
   /** Undoes what a command has done to its connection. */
   async function reset(client: PlainClient, who: Who, { name, command }: Case): Promise<void> {
     if (!tokens.has(who) || who === "revoked") return;
-    if (command.group !== "pubsub" && !["reset", "multi"].includes(name)) return;
+    if (command.group !== "pubsub" && !["reset", "multi", "monitor"].includes(name)) return;
     await client.pipeline([["RESET"], ["AUTH", tokens.get(who) ?? ""]]);
   }
 
@@ -172,7 +172,8 @@ describe("over HTTP", () => {
   const carried = cases.filter(({ name, command }) => {
     const needsConnection = isClientCommand(command) && (command.tells || command.isImmediate);
     return (
-      !needsConnection && !["hello", "auth", "client|reply", "unwatch", "select"].includes(name)
+      !needsConnection &&
+      !["hello", "auth", "client|reply", "monitor", "unwatch", "select"].includes(name)
     );
   });
 

@@ -279,25 +279,17 @@ export class RedisListener {
   }
 
   #createServices(): Services {
-    const { node, cache, admin, invalidations, statistics, clock, slots } = this.#options;
-    const { advertised, version, imports, keys } = this.#options;
+    const { node, cache, admin, invalidations, clock, slots } = this.#options;
+    const { advertised, version, imports } = this.#options;
     const { self, calls, bootId } = node;
     const map = () => node.map();
     const clusterVersion = () => node.state.clusterVersion;
     const shared = { self, calls, clock, map, clusterVersion };
     const peers = this.#peers;
     node.onTick((now) => peers.tick(now));
-    const isServed = (id: number): boolean => {
-      const shard = map().shards[id];
-      if (shard?.primary?.node === self) return node.shard(shard.id)?.mayServe() === true;
-      return shard?.primary !== undefined;
-    };
-    const cluster = new ClusterView({ self, map, peers, isServed });
+    const cluster = this.#createClusterView();
     const readiness = new Readiness(node, this.#clients);
-    node.onTick((now) => {
-      if (this.#open.has("cluster")) cluster.generation();
-      readiness.tick(now);
-    });
+    node.onTick((now) => readiness.tick(now));
     const source = { map, clock, timers: node.options.ports.timers, polls: invalidations.polls };
     const tracking = new Tracking(slots, (consumer) => new TrackingFeed(source, consumer));
     const pubsub = this.#createPubSub(cluster);
@@ -332,15 +324,7 @@ export class RedisListener {
         return shard?.primary?.node === self ? node.shard(shard.id) : undefined;
       },
     });
-    const keyspace = new Keyspace({
-      cluster,
-      node,
-      keys,
-      clock,
-      databases,
-      invalidations,
-      statistics,
-    });
+    const keyspace = new Keyspace({ ...this.#options, cluster, databases });
     const port = Number(advertised.slice(advertised.lastIndexOf(":") + 1)) || 0;
     const scripts = new ScriptStore(peers);
     const parts = { databases, tracking, scripts, stats, pubsub };
@@ -358,6 +342,22 @@ export class RedisListener {
       commands: allCommands,
       clients: this.#clients as ReadonlyMap<number, Client>,
     };
+  }
+
+  #createClusterView(): ClusterView {
+    const { node } = this.#options;
+    const { self } = node;
+    const map = () => node.map();
+    const isServed = (id: number): boolean => {
+      const shard = map().shards[id];
+      if (shard?.primary?.node === self) return node.shard(shard.id)?.mayServe() === true;
+      return shard?.primary !== undefined;
+    };
+    const cluster = new ClusterView({ self, map, peers: this.#peers, isServed });
+    node.onTick(() => {
+      if (this.#open.has("cluster")) cluster.generation();
+    });
+    return cluster;
   }
 
   #createPubSub(cluster: ClusterView): PubSub {

@@ -191,9 +191,7 @@ async function compose(
     logger.info("node stopped");
     logger.flush();
   };
-  // A sealed node could only answer Redis clients with errors, which they do not retry.
-  const leave = (ms: number): Promise<void> => leaving(node, grpc)(ms).then(() => redis.close());
-  return { node, logger, leave, ...endings(node, stop) };
+  return { node, logger, leave: leaving(node, grpc, redis), ...endings(node, stop) };
 }
 
 function logStart(config: NodeConfig, logger: NodeParts["logger"]): void {
@@ -237,15 +235,17 @@ const handOverMs = 3000;
  */
 const writtenPerMs = 50_000;
 
-function leaving(node: NodeDriver, grpc: GrpcServer): RunningNode["leave"] {
-  return (stopMsMax) => {
+function leaving(node: NodeDriver, grpc: GrpcServer, redis: RedisListener): RunningNode["leave"] {
+  return async (stopMsMax) => {
     grpc.health.set("NOT_SERVING");
     const now = systemClock.now();
     const writeMs = node.options.engine.bytesUsed() / writtenPerMs;
     const copyMs = Math.max(handOverMs, stopMsMax - writeMs - syncMs);
     const until = after(now, Math.min(handOverMs, stopMsMax));
     const untilCopied = after(now, Math.min(copyMs, stopMsMax));
-    return new Promise((done) => node.leave({ until, untilCopied }, done));
+    await new Promise<void>((done) => node.leave({ until, untilCopied }, done));
+    // A sealed node could only answer Redis clients with errors, which they do not retry.
+    await redis.close();
   };
 }
 
