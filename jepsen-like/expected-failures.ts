@@ -25,12 +25,6 @@ export const expectedFailures: readonly ExpectedFailure[] = [
     witness: [24, "flipped-bit"],
   },
   {
-    bug: "An overloaded node completes almost no request in time",
-    checks: /^recovery\/goodput/,
-    faults: ["read-overload"],
-    witness: [24, "read-overload"],
-  },
-  {
     bug: "Health checks ignore overload, slow links, and hung or full disks",
     checks: /^health\/(?:healthy-while-failing|cause-not-named)/,
     faults: ["read-overload", "write-overload", "latency", "narrow-link", "hung-disk", "full-disk"],
@@ -41,12 +35,6 @@ export const expectedFailures: readonly ExpectedFailure[] = [
     checks: /^recovery\/errors/,
     faults: ["hung-disk"],
     witness: [1761, "hung-disk"],
-  },
-  {
-    bug: "Replication starves other requests on its link",
-    checks: /^recovery\/(?:errors|goodput)|job-lost$/,
-    faults: ["write-overload"],
-    witness: [268, "write-overload"],
   },
 ];
 

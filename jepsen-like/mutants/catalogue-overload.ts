@@ -44,4 +44,12 @@ export const overloadMutants: readonly Mutant[] = [
     scenarios: ["idle-namespace-beside-a-busy-one"],
     seedsMax: 3,
   },
+  {
+    name: "writers-ignore-a-slow-backup",
+    rule: "§5 a slow backup slows asynchronous writers down",
+    at: "slow-backup-slows-writers",
+    change: alwaysTrue,
+    scenarios: ["writers-outrun-a-backup"],
+    seedsMax: 3,
+  },
 ];

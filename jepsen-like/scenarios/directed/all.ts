@@ -46,6 +46,7 @@ import { unackedScenarios } from "./replication-unacked.js";
 import { resendScenarios } from "./resends.js";
 import { restartScenarios } from "./restarts.js";
 import { serviceScenarios } from "./service-requests.js";
+import { slowBackupScenarios } from "./slow-backups.js";
 import { splitScenarios } from "./splits.js";
 import { stepScenarios } from "./steps.js";
 import { tagScenarios } from "./tags.js";
@@ -81,6 +82,7 @@ export const directedScenarios: readonly Directed[] = [
   ...configScenarios,
   ...limitScenarios,
   ...memoryScenarios,
+  ...slowBackupScenarios,
   ...removalScenarios,
   ...movedNodeScenarios,
   ...namesakeScenarios,

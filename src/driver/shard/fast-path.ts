@@ -15,6 +15,7 @@ import type { Waiter, WritePromise } from "./held-replies.js";
 import type { LinkRecords } from "./link-records.js";
 import type { LongSteps } from "./long-steps.js";
 import type { ShardAnswers } from "./shard-answers.js";
+import type { WriteThrottles } from "./write-throttles.js";
 
 export type ShardFastPathParts = {
   readonly store: ShardStore;
@@ -24,6 +25,7 @@ export type ShardFastPathParts = {
   readonly answers: ShardAnswers;
   readonly demands: CopyDemands;
   readonly longSteps: LongSteps;
+  readonly throttles: WriteThrottles;
   readonly links: LinkRecords;
   /** Says whether the copy's effects will be carried out anyway. */
   readonly driver: Listable & { readonly hasBlockedClients: boolean };
@@ -108,6 +110,7 @@ export class ShardFastPath {
    */
   set(item: PlainItem, now: Instant, mayWait: boolean): boolean {
     const { store, replica } = this;
+    if (this.#parts.throttles.has(this.#driver)) return false;
     if (this.#parts.longSteps.isRunningOn(store)) return false;
     item.time = replica.shardTime(now);
     item.stamp = replica.last();
@@ -133,6 +136,7 @@ export class ShardFastPath {
     const { store, replica } = this;
     const { longSteps, links, driver } = this.#parts;
     if (longSteps.isRunningOn(store) || links.sendsWrites(item.namespace)) return false;
+    if (this.#parts.throttles.has(driver)) return false;
     // They must be served before the next command runs.
     if (this.mayBeAwaited && driver.hasBlockedClients) return false;
     if (kind !== "set") return this.#logOther(kind, item, expiresAt, now);

@@ -146,8 +146,7 @@ export class ShardDriver {
       answer: (call, reply, need) => this.#answers.read(call, reply, need),
       ...shared,
     });
-    const run = (request: DataRequest, call: ShardCall): boolean => this.execute(request, call);
-    this.#waits = new ShardWaits({ store, waiters, mayServe, run });
+    this.#waits = this.#createWaits(options);
     this.#flushes = new ShardFlushes({ slots: () => this.#slots(), ...shared });
     this.#writes = this.#createWrites(options);
     this.row = new ShardFastPath({
@@ -157,12 +156,18 @@ export class ShardDriver {
       demands: this.#demands,
       driver: this,
       links: this.#links,
+      throttles: options.throttles,
       longSteps: options.longSteps,
       evict: (evictions, now) => this.#evict(evictions, now),
       appended: (records, now) => this.#appended(records, now),
       ...shared,
       mayServe: () => this.mayServe() && this.#gate.isOpen(this.#record),
     });
+  }
+
+  #createWaits({ store, loadWaiters: waiters, journals: clock }: ShardDriverOptions): ShardWaits {
+    const run = (request: DataRequest, call: ShardCall): boolean => this.execute(request, call);
+    return new ShardWaits({ store, waiters, clock, run, mayServe: () => this.mayServe() });
   }
 
   #createWrites(options: ShardDriverOptions): ShardWrites {

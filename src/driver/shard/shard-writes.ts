@@ -26,14 +26,16 @@ import type { ShardAnswers } from "./shard-answers.js";
 import { refuse, type ShardCall } from "./shard-call.js";
 import type { ShardLoads } from "./shard-loads.js";
 import type { ShardWaits } from "./shard-waits.js";
+import type { WriteThrottles } from "./write-throttles.js";
 
-type Driver = Parameters<LongSteps["add"]>[0] & {
-  readonly store: ShardStore;
-  readonly replica: Replica;
-  readonly uses: KeyUses;
-  mayServe(): boolean;
-  execute(request: DataRequest, call: ShardCall): boolean;
-};
+type Driver = Parameters<LongSteps["add"]>[0] &
+  Parameters<WriteThrottles["holds"]>[0] & {
+    readonly store: ShardStore;
+    readonly replica: Replica;
+    readonly uses: KeyUses;
+    mayServe(): boolean;
+    execute(request: DataRequest, call: ShardCall): boolean;
+  };
 
 type ShardWritesParts = {
   readonly driver: Driver;
@@ -41,6 +43,7 @@ type ShardWritesParts = {
   readonly node: {
     readonly longSteps: LongSteps;
     readonly roomWaits: RoomWaits;
+    readonly throttles: WriteThrottles;
     readonly retained: RetainedResults;
   };
   readonly answers: ShardAnswers;
@@ -111,7 +114,7 @@ export class ShardWrites {
   }
 
   #commit(request: MutationRequest, evaluation: Accepted, call: ShardCall): boolean {
-    const { driver, demands, answers, replyContext } = this.#parts;
+    const { driver, node, demands, answers, replyContext } = this.#parts;
     const { replica } = driver;
     const insync = evaluation.insync && !waitsForPrimaryOnly(request);
     const mutation = !isRead(request) && !isEmptyStep(evaluation);
@@ -124,6 +127,8 @@ export class ShardWrites {
       const repeated = evaluation.kind === "answer" && evaluation.status === "REPEATED";
       return refuse(call, repeated ? indeterminate(obstacle.message) : obstacle);
     }
+    if (evaluation.kind === "apply" && node.throttles.holds(driver, request, call, insync))
+      return true;
     const sequence = this.#log(request, evaluation, call);
     // ⚑ ack-needs-copies
     const need = insync ? sequence : readBy(evaluation);
