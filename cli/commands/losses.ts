@@ -16,6 +16,9 @@ const durableTexts = {
   lost: "lost: no node had the data of the durable namespaces, so they restarted empty.",
 };
 
+const unconfirmedText =
+  "unconfirmed: another in-sync replica was absent or damaged, so the journals were not compared.";
+
 function staleText(namespaces: readonly string[]): string {
   const names = namespaces.join(", ");
   return `outage: the downtime exceeded trusted_outage, so items of ${names} became stale.`;
@@ -61,13 +64,16 @@ export function addLosses(program: Command, register: RegisterVerb): void {
           loss.toEpoch,
           loss.staleNamespaces ? "outage" : loss.clean ? "clean" : "unclean",
           loss.isEmptied ? red(loss.durable ? "other items" : "all items") : count(loss.lostCount),
-          ...(outcomes.size > 0 ? [loss.durable ?? "–"] : []),
+          ...(outcomes.size > 0
+            ? [loss.unconfirmed ? "exact, unconfirmed" : (loss.durable ?? "–")]
+            : []),
         ]),
       );
       const notes = isOpen ? [unknownText] : [];
       const stale = new Set(losses.flatMap(({ staleNamespaces }) => staleNamespaces ?? []));
       if (stale.size > 0) notes.push(staleText([...stale]));
       if (outcomes.size > 0) notes.push([...outcomes].map((one) => durableTexts[one]).join("\n"));
+      if (losses.some(({ unconfirmed }) => unconfirmed)) notes.push(unconfirmedText);
       if (leftOut.length > 0) notes.push(yellow(leftOutText(leftOut)));
       return [rows, ...notes].join("\n\n");
     });

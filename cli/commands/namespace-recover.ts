@@ -7,7 +7,7 @@ import { argument, type RegisterVerb } from "../verb.js";
 export function addNamespaceRecover(namespace: Command, register: RegisterVerb): void {
   const recover = namespace
     .command("recover")
-    .description("reopen a durable namespace without its missing nodes; may lose writes")
+    .description("reopen a durable namespace despite missing nodes or damage; may lose writes")
     .argument("<name>")
     .option(
       "--locks",

@@ -20,6 +20,7 @@ type Recovered = {
   readonly shards: number;
   readonly namespaces: readonly string[];
   readonly nodes: readonly string[];
+  readonly journalFiles: number;
 };
 
 export function addRecover(raft: Command, register: RegisterVerb): void {
@@ -34,10 +35,12 @@ export function addRecover(raft: Command, register: RegisterVerb): void {
     const recovered = run(options);
     return context.emit(recovered, () => {
       const others = recovered.nodes.filter((node) => node !== id).join(", ") || "none";
+      const contents =
+        recovered.journalFiles > 0 ? "with the durable data of that node" : "all empty";
       const text = facts([
         ["cluster", recovered.clusterId],
         ["log index", recovered.index],
-        ["shards", `${recovered.shards}, all empty`],
+        ["shards", `${recovered.shards}, ${contents}`],
         ["namespaces", recovered.namespaces.join(", ")],
         ["nodes to rejoin", others],
       ]);

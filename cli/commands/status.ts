@@ -71,9 +71,10 @@ function statusRecord(status: ClusterStatus) {
   const doubt = asOf === undefined || asOf.confirmed ? {} : { asOf };
   const versions = { version, nextVersion, nextVersionWaitsFor };
   const regions = status.regions === null ? {} : { regions: status.regions };
-  const { recovering } = status;
+  const { recovering, disks = [] } = status;
   const waits = recovering.length === 0 ? {} : { recovering };
-  const head = { clusterId, leader, term, mapVersion, nodes, shards, ...waits };
+  const troubles = disks.length === 0 ? {} : { disks };
+  const head = { clusterId, leader, term, mapVersion, nodes, shards, ...waits, ...troubles };
   const { redisRejections = {} } = status;
   const slowNodes = slowNodeProblems(status.delays ?? []).map(({ text }) => text);
   const slow = slowNodes.length === 0 ? {} : { slowNodes };
@@ -111,6 +112,19 @@ function memoryText({ nodes, itemBytes }: ClusterStatus): [string, string][] {
   ];
 }
 
+function setAsideTexts({ disks = [] }: ClusterStatus): string[] {
+  return disks.flatMap(({ node, setAside }) =>
+    setAside.map(({ path, bytes }) => {
+      const quoted = /^[\w./-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`;
+      return [
+        `Journal set aside on ${node} (${sizeText(bytes)}). On that machine:`,
+        `  export   cachectl export rdb saved.rdb --from-data ${quoted}`,
+        `  discard  rm -r ${quoted}`,
+      ].join("\n");
+    }),
+  );
+}
+
 function statusText(context: Context, status: ClusterStatus): string {
   const { green, red, yellow } = context.colours;
   const { total, serving, underReplicated } = status.shards;
@@ -133,6 +147,7 @@ function statusText(context: Context, status: ClusterStatus): string {
   const text = [
     next === undefined ? summary : `${summary}\n${facts([["upgrade", next]])}`,
     nodeTable(context, status.nodes),
+    ...setAsideTexts(status),
   ];
   for (const [reason, count] of Object.entries(status.redisRejections ?? {})) {
     const rejected = `Redis requests rejected in the last hour (${reason}): ${count}`;

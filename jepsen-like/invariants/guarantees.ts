@@ -59,6 +59,7 @@ export const guarantees: Readonly<Record<InvariantName, string>> = {
   I50: "linked clusters converge once their links are idle",
   I51: "a link has no gap unless a shard has lost data",
   I52: "links fall silent, and a partition delays only its own",
+  I53: "only an operator deletes a journal that may have writes which its shard lacks",
 };
 
 /** undefined if the name is that of an error or of the harness. */

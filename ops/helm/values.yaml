@@ -28,7 +28,8 @@ cpu: "1"
 
 # Time for a node to write a checkpoint of its items on shutdown. 0 derives it from memoryMb.
 stopSeconds: 0
-# Volume size. Empty derives it from memoryMb. Immutable after installation.
+# Volume size. Empty derives it from memoryMb, with room to journal all of it. Without durable
+# namespaces, 1.25 times memoryMb plus 2Gi is enough. Immutable after installation.
 storage: ""
 # Empty uses the default storage class.
 storageClass: ""

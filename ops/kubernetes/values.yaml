@@ -2,3 +2,5 @@
 tls:
   nodesSecret: holdfast-tls
   adminSecret: holdfast-admin
+# Kubernetes cannot change it in installed copies of the manifest. Raise it for durable namespaces.
+storage: 4Gi

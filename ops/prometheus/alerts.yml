@@ -30,6 +30,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot write its journal"
           runbook: Free or replace the node's disk; its log has the cause. Until then its replicas of durable namespaces are out of sync.
+      - alert: HoldfastDiskUnhealthy
+        expr: holdfast_disk_healthy == 0 or holdfast_disk_unsynced_seconds > 10
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "The disk of {{ $labels.instance }} hangs, fails or is nearly full"
+          runbook: Free or replace the disk; `cachectl status` has the cause. A power cut would lose the writes that are not synced.
       - alert: HoldfastNoLeader
         expr: (sum(holdfast_raft_leader) or vector(0)) == 0
         for: 30s
@@ -105,6 +112,20 @@ groups:
         annotations:
           summary: "p99 Raft log fsync latency on {{ $labels.instance }} is {{ $value | humanizeDuration }}"
           runbook: Move its data directory to a faster disk. Every failover waits for an fsync on a majority of the voters.
+      - alert: HoldfastSlowJournal
+        expr: histogram_quantile(0.99, sum by (le, instance) (rate(holdfast_journal_sync_seconds_bucket[5m]))) > 0.5
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "p99 journal fsync latency on {{ $labels.instance }} is {{ $value | humanizeDuration }}"
+          runbook: Move its data directory to a faster disk. With journal=synced, every durable write waits for an fsync.
+      - alert: HoldfastJournalSetAside
+        expr: holdfast_journal_set_aside_bytes > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} keeps a journal that may have writes which the cluster lacks"
+          runbook: Export or discard it with the commands that `cachectl status` shows.
       - alert: HoldfastOverloaded
         expr: nodejs_eventloop_lag_p99_seconds{job="holdfast"} > 0.1
         for: 5m

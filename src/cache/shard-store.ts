@@ -508,6 +508,10 @@ export class CacheShardStore implements ShardStore {
     this.#state.chooseBudgets();
   }
 
+  setDiskFull(isFull: boolean): void {
+    this.#state.isDiskFull = isFull;
+  }
+
   chargeTo(accounts: readonly RoomAccount[]): void {
     this.#state.accounts = accounts;
   }

@@ -30,6 +30,7 @@ export type LeaseDriverOptions = {
   readonly shards: () => ShardTable;
   readonly origins: Origins;
   readonly leader: () => NodeId | undefined;
+  readonly isSilent: (now: Instant) => boolean;
   readonly raftTerm: () => Term;
   readonly send: (to: NodeId, message: LeaseMessage) => void;
 };
@@ -200,6 +201,8 @@ export class LeaseDriver {
       });
     }
     this.#lagMs = 0;
+    // ⚑ hung-disk-ends-the-lease
+    if (this.#options.isSilent(now)) return;
     this.#options.send(leader, heartbeat);
   }
 

@@ -23,6 +23,7 @@ import type { Snapshot } from "../raft/snapshot.js";
 import type { RaftStatus } from "../raft/status.js";
 import type { AgeDriver } from "./age-driver.js";
 import { depart, type Patience } from "./departure.js";
+import { DiskWatch } from "./disk-watch.js";
 import { DuplicateNodeIds } from "./duplicate-node-id.js";
 import { HotKeys } from "./hot-keys/hot-keys.js";
 import { LeaderDriver } from "./leader-driver.js";
@@ -58,6 +59,7 @@ export class NodeDriver {
   readonly voters: VoterChanges;
   readonly upgrade: ClusterUpgrade;
   readonly hotKeys: HotKeys;
+  readonly disk: DiskWatch;
   readonly #raft: Raft;
   readonly #raftDriver: RaftDriver;
   readonly #leaderDriver: LeaderDriver;
@@ -83,6 +85,7 @@ export class NodeDriver {
   /** @throws {CacheError} CORRUPT when the stored log must not be used (see raft/recovery.ts) */
   constructor(options: NodeOptions) {
     this.options = options;
+    this.disk = new DiskWatch(options.ports);
     this.hotKeys = new HotKeys(options.busyShare ?? (() => 0), options.requestsPerSecondMin);
     this.#directory = new PeerDirectory(options);
     this.self = options.self.id;
@@ -100,7 +103,7 @@ export class NodeDriver {
     this.#raftDriver = new RaftDriver({
       raft: this.#raft,
       stored,
-      store: options.ports.logStore,
+      store: this.disk.logStore,
       transport,
       machine: this.machine,
       clock,
@@ -646,6 +649,7 @@ export class NodeDriver {
     this.#process = openProcess(member, {
       options: this.options,
       hotKeys: this.hotKeys,
+      disk: this.disk,
       calls: this.calls,
       state: () => this.state,
       leader: () => this.leader,

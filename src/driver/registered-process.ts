@@ -9,6 +9,7 @@ import type { ControlState } from "../control/state/control-state.js";
 import type { NodeId, Term } from "../model/ids.js";
 import type { Member } from "../model/shard-map.js";
 import { AgeDriver } from "./age-driver.js";
+import type { DiskWatch } from "./disk-watch.js";
 import type { HotKeys } from "./hot-keys/hot-keys.js";
 import { IndirectProbeDriver } from "./indirect-probe-driver.js";
 import { LeaseDriver } from "./lease-driver.js";
@@ -35,6 +36,7 @@ export type RegisteredProcess = {
 export type ProcessSurroundings = {
   readonly options: NodeOptions;
   readonly hotKeys: HotKeys;
+  readonly disk: DiskWatch;
   readonly calls: PeerCalls;
   readonly state: () => ControlState;
   readonly leader: () => NodeId | undefined;
@@ -56,7 +58,7 @@ export function openProcess(member: Member, node: ProcessSurroundings): Register
     loadEnds,
     locks: new LockGuard({ clock, timers, logger, state, submit }),
     journal: {
-      files: options.ports.journalFiles,
+      files: node.disk.journalFiles,
       storeId: options.self.storeId,
       pace: options.journalPace,
     },
@@ -80,7 +82,9 @@ export function openProcess(member: Member, node: ProcessSurroundings): Register
     onNews: () => leases.hurry(),
     wake,
   });
+  node.disk.journals = shards.journals;
   const leases: LeaseDriver = new LeaseDriver({
+    isSilent: (now) => node.disk.withholdsHeartbeats(state(), member, now),
     self: member,
     clock,
     logger,

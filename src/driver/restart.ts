@@ -113,6 +113,7 @@ export class Restart {
       this.#reading = undefined;
       const tookMs = Math.round(clock.now() - began);
       logger.info("shutdown checkpoint restored", { shards: awaited.length, awayMs, tookMs });
+      if (error === undefined) checkpoints.discard?.();
       if (partial === 0) return;
       const why = error?.message ?? reader.shortage ?? "the checkpoint was cut short";
       logger.warn("some evictable items were not restored", { shards: partial, reason: why });

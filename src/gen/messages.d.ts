@@ -308,6 +308,9 @@ export namespace cache {
             /** GetStatusResponse recovering. */
             recovering: cache.v1.RecoveringNamespace[];
 
+            /** GetStatusResponse disks. */
+            disks: cache.v1.DiskStatus[];
+
             /**
              * Creates a new GetStatusResponse instance using the specified properties.
              * @param [properties] Properties to set
@@ -403,12 +406,163 @@ export namespace cache {
                 /** GetStatusResponse recovering */
                 recovering?: (cache.v1.RecoveringNamespace.$Properties[]|null)|undefined;
 
+                /** GetStatusResponse disks */
+                disks?: (cache.v1.DiskStatus.$Properties[]|null)|undefined;
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
 
             /** Shape of a GetStatusResponse. */
             type $Shape = cache.v1.GetStatusResponse.$Properties;
+        }
+
+        /**
+         * Properties of a DiskStatus.
+         * @deprecated Use cache.v1.DiskStatus.$Properties instead.
+         */
+        interface IDiskStatus extends cache.v1.DiskStatus.$Properties {
+        }
+
+        /** A node whose disk needs attention. */
+        class DiskStatus {
+
+            /**
+             * Constructs a new DiskStatus.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.DiskStatus.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** DiskStatus node. */
+            node: string;
+
+            /** Set if the disk hangs, fails or is nearly full. */
+            problem: string;
+
+            /** DiskStatus setAside. */
+            setAside: cache.v1.SetAsideJournal[];
+
+            /**
+             * Creates a new DiskStatus instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns DiskStatus instance
+             */
+            static create(properties: cache.v1.DiskStatus.$Shape): cache.v1.DiskStatus & cache.v1.DiskStatus.$Shape;
+            static create(properties?: cache.v1.DiskStatus.$Properties): cache.v1.DiskStatus;
+
+            /**
+             * Encodes the specified DiskStatus message. Does not implicitly {@link cache.v1.DiskStatus.verify|verify} messages.
+             * @param message DiskStatus message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.DiskStatus.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a DiskStatus message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.DiskStatus & cache.v1.DiskStatus.$Shape} DiskStatus
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.DiskStatus & cache.v1.DiskStatus.$Shape;
+        }
+
+        namespace DiskStatus {
+
+            /** Properties of a DiskStatus. */
+            interface $Properties {
+
+                /** DiskStatus node */
+                node?: (string|null)|undefined;
+
+                /** Set if the disk hangs, fails or is nearly full. */
+                problem?: (string|null)|undefined;
+
+                /** DiskStatus setAside */
+                setAside?: (cache.v1.SetAsideJournal.$Properties[]|null)|undefined;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a DiskStatus. */
+            type $Shape = cache.v1.DiskStatus.$Properties;
+        }
+
+        /**
+         * Properties of a SetAsideJournal.
+         * @deprecated Use cache.v1.SetAsideJournal.$Properties instead.
+         */
+        interface ISetAsideJournal extends cache.v1.SetAsideJournal.$Properties {
+        }
+
+        /** A folder of journal files that may have acknowledged writes which the cluster lacks. */
+        class SetAsideJournal {
+
+            /**
+             * Constructs a new SetAsideJournal.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.SetAsideJournal.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** SetAsideJournal path. */
+            path: string;
+
+            /** SetAsideJournal bytes. */
+            bytes: number;
+
+            /**
+             * Creates a new SetAsideJournal instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns SetAsideJournal instance
+             */
+            static create(properties: cache.v1.SetAsideJournal.$Shape): cache.v1.SetAsideJournal & cache.v1.SetAsideJournal.$Shape;
+            static create(properties?: cache.v1.SetAsideJournal.$Properties): cache.v1.SetAsideJournal;
+
+            /**
+             * Encodes the specified SetAsideJournal message. Does not implicitly {@link cache.v1.SetAsideJournal.verify|verify} messages.
+             * @param message SetAsideJournal message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.SetAsideJournal.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a SetAsideJournal message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.SetAsideJournal & cache.v1.SetAsideJournal.$Shape} SetAsideJournal
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.SetAsideJournal & cache.v1.SetAsideJournal.$Shape;
+        }
+
+        namespace SetAsideJournal {
+
+            /** Properties of a SetAsideJournal. */
+            interface $Properties {
+
+                /** SetAsideJournal path */
+                path?: (string|null)|undefined;
+
+                /** SetAsideJournal bytes */
+                bytes?: (number|null)|undefined;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a SetAsideJournal. */
+            type $Shape = cache.v1.SetAsideJournal.$Properties;
         }
 
         /**
@@ -441,6 +595,12 @@ export namespace cache {
 
             /** Whether only locks are unavailable, until those lost with the shard have expired. */
             locksOnly: boolean;
+
+            /** The files and offsets at which journals are corrupt or truncated. */
+            damage: string[];
+
+            /** Why nodes cannot read or replay their journals at present. */
+            failures: string[];
 
             /**
              * Creates a new RecoveringNamespace instance using the specified properties.
@@ -485,6 +645,12 @@ export namespace cache {
 
                 /** Whether only locks are unavailable, until those lost with the shard have expired. */
                 locksOnly?: (boolean|null)|undefined;
+
+                /** The files and offsets at which journals are corrupt or truncated. */
+                damage?: (string[]|null)|undefined;
+
+                /** Why nodes cannot read or replay their journals at present. */
+                failures?: (string[]|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -4789,6 +4955,9 @@ export namespace cache {
             /** The outcome for durable namespaces: closed, exact, lossy or lost. Empty = as for the others. */
             durable: string;
 
+            /** Whether an exact journal could not be checked against those of all other in-sync replicas. */
+            unconfirmed: boolean;
+
             /**
              * Creates a new Loss instance using the specified properties.
              * @param [properties] Properties to set
@@ -4853,6 +5022,9 @@ export namespace cache {
 
                 /** The outcome for durable namespaces: closed, exact, lossy or lost. Empty = as for the others. */
                 durable?: (string|null)|undefined;
+
+                /** Whether an exact journal could not be checked against those of all other in-sync replicas. */
+                unconfirmed?: (boolean|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -322,6 +322,7 @@ export const cache = $root.cache = (() => {
                 this.delays = [];
                 this.redisRejections = [];
                 this.recovering = [];
+                this.disks = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -349,6 +350,7 @@ export const cache = $root.cache = (() => {
             GetStatusResponse.prototype.itemBytes = null;
             GetStatusResponse.prototype.redisRejections = $util.emptyArray;
             GetStatusResponse.prototype.recovering = $util.emptyArray;
+            GetStatusResponse.prototype.disks = $util.emptyArray;
 
             let $oneOfFields;
 
@@ -432,6 +434,9 @@ export const cache = $root.cache = (() => {
                 if (message.redisRejections != null && message.redisRejections.length)
                     for (let i = 0; i < message.redisRejections.length; ++i)
                         $root.cache.v1.RedisRejections.encode(message.redisRejections[i], writer.uint32(322).fork(), _depth + 1).ldelim();
+                if (message.disks != null && message.disks.length)
+                    for (let i = 0; i < message.disks.length; ++i)
+                        $root.cache.v1.DiskStatus.encode(message.disks[i], writer.uint32(402).fork(), _depth + 1).ldelim();
                 if (message.delays != null && message.delays.length)
                     for (let i = 0; i < message.delays.length; ++i)
                         $root.cache.v1.NodeDelays.encode(message.delays[i], writer.uint32(482).fork(), _depth + 1).ldelim();
@@ -634,6 +639,14 @@ export const cache = $root.cache = (() => {
                             message.recovering.push($root.cache.v1.RecoveringNamespace.decode(reader, reader.size(), $undefined, _depth + 1));
                             continue;
                         }
+                    case 50: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.disks && message.disks.length))
+                                message.disks = [];
+                            message.disks.push($root.cache.v1.DiskStatus.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -654,11 +667,222 @@ export const cache = $root.cache = (() => {
             return GetStatusResponse;
         })();
 
+        v1.DiskStatus = (function() {
+
+            const DiskStatus = function (properties) {
+                this.setAside = [];
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            DiskStatus.prototype.node = "";
+            DiskStatus.prototype.problem = "";
+            DiskStatus.prototype.setAside = $util.emptyArray;
+
+            DiskStatus.create = function(properties) {
+                return new DiskStatus(properties);
+            };
+
+            DiskStatus.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.node != null && $Object.hasOwnProperty.call(message, "node") && message.node !== "")
+                    writer.uint32(10).string(message.node);
+                if (message.problem != null && $Object.hasOwnProperty.call(message, "problem") && message.problem !== "")
+                    writer.uint32(18).string(message.problem);
+                if (message.setAside != null && message.setAside.length)
+                    for (let i = 0; i < message.setAside.length; ++i)
+                        $root.cache.v1.SetAsideJournal.encode(message.setAside[i], writer.uint32(26).fork(), _depth + 1).ldelim();
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            DiskStatus.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.cache.v1.DiskStatus();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.node = value;
+                            else
+                                delete message.node;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.problem = value;
+                            else
+                                delete message.problem;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.setAside && message.setAside.length))
+                                message.setAside = [];
+                            message.setAside.push($root.cache.v1.SetAsideJournal.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return DiskStatus;
+        })();
+
+        v1.SetAsideJournal = (function() {
+
+            const SetAsideJournal = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            SetAsideJournal.prototype.path = "";
+            SetAsideJournal.prototype.bytes = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+
+            SetAsideJournal.create = function(properties) {
+                return new SetAsideJournal(properties);
+            };
+
+            SetAsideJournal.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.path != null && $Object.hasOwnProperty.call(message, "path") && message.path !== "")
+                    writer.uint32(10).string(message.path);
+                if (message.bytes != null && $Object.hasOwnProperty.call(message, "bytes") && (typeof message.bytes === "object" ? message.bytes.low || message.bytes.high : message.bytes !== 0))
+                    writer.uint32(16).uint64(message.bytes);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            SetAsideJournal.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.cache.v1.SetAsideJournal();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.path = value;
+                            else
+                                delete message.path;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.bytes = value;
+                            else
+                                delete message.bytes;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return SetAsideJournal;
+        })();
+
         v1.RecoveringNamespace = (function() {
 
             const RecoveringNamespace = function (properties) {
                 this.shards = [];
                 this.awaited = [];
+                this.damage = [];
+                this.failures = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -669,6 +893,8 @@ export const cache = $root.cache = (() => {
             RecoveringNamespace.prototype.shards = $util.emptyArray;
             RecoveringNamespace.prototype.awaited = $util.emptyArray;
             RecoveringNamespace.prototype.locksOnly = false;
+            RecoveringNamespace.prototype.damage = $util.emptyArray;
+            RecoveringNamespace.prototype.failures = $util.emptyArray;
 
             RecoveringNamespace.create = function(properties) {
                 return new RecoveringNamespace(properties);
@@ -690,6 +916,12 @@ export const cache = $root.cache = (() => {
                         writer.uint32(26).string(message.awaited[i]);
                 if (message.locksOnly != null && $Object.hasOwnProperty.call(message, "locksOnly") && message.locksOnly !== false)
                     writer.uint32(32).bool(message.locksOnly);
+                if (message.damage != null && message.damage.length)
+                    for (let i = 0; i < message.damage.length; ++i)
+                        writer.uint32(42).string(message.damage[i]);
+                if (message.failures != null && message.failures.length)
+                    for (let i = 0; i < message.failures.length; ++i)
+                        writer.uint32(50).string(message.failures[i]);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -761,6 +993,22 @@ export const cache = $root.cache = (() => {
                                 message.locksOnly = value;
                             else
                                 delete message.locksOnly;
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.damage && message.damage.length))
+                                message.damage = [];
+                            message.damage.push(reader.stringVerify());
+                            continue;
+                        }
+                    case 6: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.failures && message.failures.length))
+                                message.failures = [];
+                            message.failures.push(reader.stringVerify());
                             continue;
                         }
                     }
@@ -7305,6 +7553,7 @@ export const cache = $root.cache = (() => {
             Loss.prototype.time = null;
             Loss.prototype.staleNamespaces = $util.emptyArray;
             Loss.prototype.durable = "";
+            Loss.prototype.unconfirmed = false;
 
             let $oneOfFields;
 
@@ -7352,6 +7601,8 @@ export const cache = $root.cache = (() => {
                         writer.uint32(74).string(message.staleNamespaces[i]);
                 if (message.durable != null && $Object.hasOwnProperty.call(message, "durable") && message.durable !== "")
                     writer.uint32(82).string(message.durable);
+                if (message.unconfirmed != null && $Object.hasOwnProperty.call(message, "unconfirmed") && message.unconfirmed !== false)
+                    writer.uint32(88).bool(message.unconfirmed);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -7465,6 +7716,15 @@ export const cache = $root.cache = (() => {
                                 message.durable = value;
                             else
                                 delete message.durable;
+                            continue;
+                        }
+                    case 11: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.unconfirmed = value;
+                            else
+                                delete message.unconfirmed;
                             continue;
                         }
                     }

@@ -1,6 +1,13 @@
 // Evaluates cluster health and lists its problems. `health`, `status`, the console,
 // `/readyz/copies` and the alerts all use this function.
 
+import {
+  type DiskStatus,
+  diskProblems,
+  type JournalProblems,
+  journalProblem,
+  setAsideRemarks,
+} from "./disk-health.js";
 import { decisiveDomain, type Location } from "./failure-domains.js";
 import { rangesText } from "./id-ranges.js";
 import { type NodeDelays, slowNodeProblems } from "./slow-nodes.js";
@@ -21,6 +28,7 @@ export type HealthFacts = {
   /** The regions that in-sync writes do without until they have caught up. */
   readonly leftOut?: readonly string[];
   readonly recovering?: readonly Recovering[];
+  readonly disks?: readonly DiskStatus[];
   /** The nodes that belong to the cluster, and those of them that do not answer. */
   readonly members: readonly string[];
   readonly silent: readonly string[];
@@ -37,7 +45,7 @@ export type HealthFacts = {
 };
 
 /** A namespace that some shards do not fully serve, because they lost all in-sync replicas. */
-type Recovering = {
+type Recovering = JournalProblems & {
   readonly name: string;
   readonly awaited: readonly string[];
   readonly locksOnly: boolean;
@@ -67,6 +75,8 @@ export function healthOf(facts: HealthFacts): ClusterHealth {
   const problems = [
     ...(total === 0 ? [grave("the cluster is not set up yet")] : []),
     ...(facts.recovering ?? []).map(recoveryProblem),
+    ...diskProblems(facts.disks ?? []).map(grave),
+    ...setAsideRemarks(facts.disks ?? []).map(remark),
     ...copyProblems(facts),
     ...regionProblems(facts),
     ...(facts.hasLeader ? [] : [grave("no Raft leader, so changes and failovers are blocked")]),
@@ -84,13 +94,15 @@ export function healthOf(facts: HealthFacts): ClusterHealth {
   };
 }
 
-function recoveryProblem({ name, awaited, locksOnly }: Recovering): Problem {
+function recoveryProblem({ name, awaited, locksOnly, ...journals }: Recovering): Problem {
   const command = `cachectl namespace recover ${name}`;
   if (locksOnly) {
     const wait = "grants no locks until those lost in a failure have expired";
     return remark(`namespace ${name} ${wait}: \`${command} --locks\` ends the wait`);
   }
   if (awaited.length === 0) return grave(`namespace ${name} is being restored from a journal`);
+  const problem = journalProblem(name, journals);
+  if (problem !== undefined) return grave(problem);
   const cure = `\`${command}\` ends the wait, and may lose writes`;
   return grave(
     `namespace ${name} is unavailable until it recovers its data from ${awaited.join(", ")}: ` +

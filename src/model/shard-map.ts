@@ -129,6 +129,8 @@ const offer = struct({
   isExact: flag,
   /** Whether the node cannot read or replay it at present. */
   isFailed: flag,
+  /** Why it has failed, or else where the journal is damaged. */
+  problem: lackable(since(5, optional(text()), undefined), undefined),
 });
 export type Offer = ValueOf<typeof offer>;
 
@@ -142,7 +144,19 @@ const recovery = struct({
   isOverdue: flag,
   /** Whether an operator has given up on the missing members. */
   isForced: flag,
+  /** Set once an exact offer no longer waits to be compared with those of other members. */
+  isComparisonOver: lackable(since(5, optional(flag), undefined), undefined),
 });
+
+/** Sequences that a recovery may have left out. Journals that end between them are set aside. */
+const recoveryGap = struct({
+  /** The entry that reopened the shard. */
+  epoch: counter<Epoch>(),
+  slots: slotRange,
+  after: counter<Sequence>(),
+  before: counter<Sequence>(),
+});
+export type RecoveryGap = ValueOf<typeof recoveryGap>;
 
 const restoration = struct({
   epoch: counter<Epoch>(),
@@ -215,6 +229,8 @@ export const shard = struct({
   recovery: lackable(since(4, optional(recovery), undefined), undefined),
   /** The last cold start that began with recovered data. */
   restored: lackable(since(4, optional(restoration), undefined), undefined),
+  /** Oldest first; undefined = none. */
+  gaps: lackable(since(5, optional(list(recoveryGap)), undefined), undefined),
 });
 export interface Shard extends ValueOf<typeof shard> {}
 

@@ -378,6 +378,8 @@ export type ShardStore = {
   dropEvictableCollections(): void;
   /** The namespaces that replicas journal, by the last `durable` record, in ascending order. */
   readonly durable: readonly NamespaceId[];
+  /** While it is set, {@link evaluate} only lets those take writes that work off their data. */
+  setDiskFull(isFull: boolean): void;
   /** The namespaces that may have items here, dead or alive. */
   populated(): readonly NamespaceId[];
   /** After a split or merge: moves up to `max` items here. True = none waits any more. */

@@ -2,10 +2,11 @@
 // part has a checksum. The summary at its end is read on opening, the other parts on demand.
 
 import { type FileHandle, open, rename, rm } from "node:fs/promises";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { crc32 } from "node:zlib";
 import type { Checkpoints } from "../ports/checkpoints.js";
 import type { StoreError } from "../ports/log-store.js";
+import { syncPath } from "./sync-path.js";
 
 const fileName = "copies";
 /** Length and checksum before each part. */
@@ -30,14 +31,21 @@ const syncBytes = 64 * 1024 * 1024;
 export async function openCheckpoints(directory: string): Promise<Checkpoints> {
   const path = join(directory, fileName);
   const summary = await summaryIn(path);
+  let discarded: Promise<void> = Promise.resolve();
   return {
     summary: summary?.summary,
     damage: summary?.damage,
     read(take, done) {
       readParts(path, summary?.at ?? 0, take).then(() => done(undefined), tell(done));
     },
+    discard() {
+      // The next `write` tries again.
+      discarded = rm(path, { force: true })
+        .then(() => syncPath(directory))
+        .catch(() => undefined);
+    },
     write(parts, done) {
-      writeParts(path, parts).then(() => done(undefined), tell(done));
+      discarded.then(() => writeParts(path, parts)).then(() => done(undefined), tell(done));
     },
   };
 }
@@ -206,6 +214,7 @@ async function writeParts(path: string, parts: Iterator<Uint8Array>): Promise<vo
     await file.sync();
     await file.close();
     await rename(aside, path);
+    await syncPath(dirname(path));
   } catch (error) {
     await file.close().catch(() => undefined);
     await rm(aside, { force: true }).catch(() => undefined);

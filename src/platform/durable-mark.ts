@@ -1,6 +1,6 @@
-// Detects truncation of the Raft store, which would otherwise look like a crash. A small file
-// beside it holds the number of synced batches. The file is updated after each sync but is not
-// synced itself, so it can be ahead of the store only if the store has lost data.
+// Detects truncation of the Raft store or a journal file, which would otherwise look like a crash.
+// A small file beside it holds the number of synced batches or bytes. The file is updated after
+// each sync but is not synced itself, so it can be ahead only if data was lost.
 
 import { closeSync, openSync, readSync, writeSync } from "node:fs";
 import { Reader, Writer } from "../base/binary.js";
@@ -20,11 +20,7 @@ export class DurableMark {
   /** The number, or 0 if it is missing or torn. */
   read(): number {
     const bytes = new Uint8Array(markBytes);
-    if (readSync(this.#file, bytes, 0, markBytes, 0) !== markBytes) return 0;
-    const reader = new Reader(bytes);
-    const batch = reader.f64();
-    const intact = reader.u32() === crc32c(bytes.subarray(0, 8));
-    return intact && Number.isSafeInteger(batch) && batch > 0 ? batch : 0;
+    return markIn(bytes.subarray(0, readSync(this.#file, bytes, 0, markBytes, 0)));
   }
 
   /** Replaces the number. The write goes to the page cache, so it does not wait for the disk. */
@@ -37,6 +33,15 @@ export class DurableMark {
   close(): void {
     closeSync(this.#file);
   }
+}
+
+/** The number in the contents of a mark's file, or 0 if they are torn. */
+export function markIn(bytes: Uint8Array): number {
+  if (bytes.length !== markBytes) return 0;
+  const reader = new Reader(bytes);
+  const batch = reader.f64();
+  const intact = reader.u32() === crc32c(bytes.subarray(0, 8));
+  return intact && Number.isSafeInteger(batch) && batch > 0 ? batch : 0;
 }
 
 function openMark(path: string): number {

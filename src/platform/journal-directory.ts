@@ -4,6 +4,7 @@
 
 import {
   close,
+  existsSync,
   fdatasync,
   mkdirSync,
   openSync,
@@ -12,20 +13,30 @@ import {
   statfsSync,
   writeSync,
 } from "node:fs";
-import { open, rm } from "node:fs/promises";
+import { open, readFile, rm } from "node:fs/promises";
 import { uptime } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { crc32 } from "node:zlib";
-import type { JournalFiles } from "../ports/journal-files.js";
+import type { JournalFiles, SetAsideJournal } from "../ports/journal-files.js";
 import type { StoreError } from "../ports/log-store.js";
+import { DurableMark, markIn } from "./durable-mark.js";
+import { SetAsideFolder } from "./set-aside-folder.js";
+import { syncPath } from "./sync-path.js";
 
 /** The journal leaves this much of the disk to the Raft log, without which the node would stop. */
-const defaultReserveBytes = 64 * 1024 * 1024;
-/** Bytes that are appended between two checks of the free space. */
-const checkedBytes = 4 * 1024 * 1024;
+const defaultReserveBytes = 8 * 1024 * 1024;
+/** The free space is measured again after so many appended bytes, or milliseconds. */
+const checkedBytes = 1024 * 1024;
+const checkedMs = 200;
 const namePattern = /^(\d{12})\.journal$/;
 
-type OpenFile = { readonly descriptor: number; syncs: number; isListed: boolean };
+type OpenFile = {
+  readonly descriptor: number;
+  readonly mark: DurableMark;
+  bytes: number;
+  syncs: number;
+  isListed: boolean;
+};
 type Done = (error: StoreError | undefined) => void;
 
 export class JournalDirectory implements JournalFiles {
@@ -35,14 +46,17 @@ export class JournalDirectory implements JournalFiles {
   readonly #reserveBytes: number;
   readonly #files: Set<number>;
   readonly #open = new Map<number, OpenFile>();
+  readonly #setAside: SetAsideFolder;
   #newest: number;
   #uncheckedBytes = 0;
+  #checked = { at: Number.NEGATIVE_INFINITY, freeBytes: 0 };
   #removals: Promise<unknown> = Promise.resolve();
 
   /** @throws {Error} when the folder exists but cannot be listed */
-  constructor(data: string, reserveBytes = defaultReserveBytes) {
+  constructor(data: string, reserveBytes = defaultReserveBytes, directory = join(data, "journal")) {
     this.#data = data;
-    this.#directory = join(data, "journal");
+    this.#directory = directory;
+    this.#setAside = new SetAsideFolder(data);
     this.#reserveBytes = reserveBytes;
     const numbers = namesIn(this.#directory).flatMap((name) => namePattern.exec(name)?.[1] ?? []);
     const files = numbers.map(Number).sort((a, b) => a - b);
@@ -62,38 +76,48 @@ export class JournalDirectory implements JournalFiles {
     mkdirSync(this.#directory, { recursive: true, mode: 0o700 });
     this.#demandSpace(0);
     const file = ++this.#newest;
-    const descriptor = openSync(this.#pathOf(file), "wx", 0o600);
-    this.#open.set(file, { descriptor, syncs: 0, isListed: false });
+    const mark = new DurableMark(this.markPathOf(file));
+    try {
+      // An earlier file with this number may have left its mark.
+      mark.write(0);
+      const descriptor = openSync(this.pathOf(file), "wx", 0o600);
+      this.#open.set(file, { descriptor, mark, bytes: 0, syncs: 0, isListed: false });
+    } catch (error) {
+      mark.close();
+      throw error;
+    }
     this.#files.add(file);
     return file;
   }
 
   append(file: number, bytes: Uint8Array): void {
-    const descriptor = this.#open.get(file)?.descriptor;
-    if (descriptor === undefined) throw new Error(`${this.#pathOf(file)} is closed`);
+    const opened = this.#open.get(file);
+    if (opened === undefined) throw new Error(`${this.pathOf(file)} is closed`);
+    this.#demandSpace(bytes.length);
     this.#uncheckedBytes += bytes.length;
-    if (this.#uncheckedBytes >= checkedBytes) this.#demandSpace(bytes.length);
-    for (let at = 0; at < bytes.length; ) at += writeSync(descriptor, bytes, at);
+    for (let at = 0; at < bytes.length; ) at += writeSync(opened.descriptor, bytes, at);
+    opened.bytes += bytes.length;
   }
 
   sync(file: number, done: Done): void {
     const opened = this.#open.get(file);
-    if (opened?.isListed !== true) {
-      this.#syncWithFolders(file).then(
-        () => {
-          if (opened !== undefined) opened.isListed = true;
-          done(undefined);
-        },
-        (error: Error) => done(error),
-      );
+    if (opened === undefined) {
+      this.#syncWithFolders(file).then(() => done(undefined), done);
       return;
     }
-    opened.syncs++;
-    fdatasync(opened.descriptor, (error) => {
+    const { bytes } = opened;
+    const end = (error: Error | null): void => {
+      if (error === null) {
+        opened.isListed = true;
+        attempt(() => opened.mark.write(bytes));
+      }
       opened.syncs--;
       if (!this.#open.has(file)) release(opened);
       done(error ?? undefined);
-    });
+    };
+    opened.syncs++;
+    if (opened.isListed) fdatasync(opened.descriptor, end);
+    else this.#syncWithFolders(file).then(() => end(null), end);
   }
 
   close(file: number): void {
@@ -107,43 +131,92 @@ export class JournalDirectory implements JournalFiles {
     range: { readonly at: number; readonly length: number },
     done: (result: Uint8Array | StoreError) => void,
   ): void {
-    readRange(this.#pathOf(file), range.at, range.length).then(done, done);
+    readRange(this.pathOf(file), range.at, range.length).then(done, done);
   }
 
   remove(file: number): void {
     this.#files.delete(file);
-    const remove = (): Promise<void> => rm(this.#pathOf(file), { force: true });
+    const remove = async (): Promise<void> => {
+      for (const path of this.#pathsOf(file)) await rm(path, { force: true });
+      // Otherwise a power cut could bring this file back without its successor.
+      await syncPath(this.#directory);
+    };
     this.#removals = this.#removals.then(remove).catch(() => undefined);
+  }
+
+  syncedBytes(file: number, done: (bytes: number) => void): void {
+    void readFile(this.markPathOf(file))
+      .then(markIn, () => 0)
+      .then(done);
+  }
+
+  setAside(files: readonly number[], name: string, done: Done): void {
+    const paths = files.flatMap((file) => this.#pathsOf(file));
+    this.#setAside.add(paths, name).then(() => done(undefined), done);
+  }
+
+  listSetAside(): readonly SetAsideJournal[] {
+    return this.#setAside.journals;
+  }
+
+  freeBytes(): number {
+    const at = performance.now();
+    if (this.#uncheckedBytes >= checkedBytes || at >= this.#checked.at + checkedMs) {
+      this.#checked = { at, freeBytes: availableIn(this.#directory) - this.#reserveBytes };
+      this.#uncheckedBytes = 0;
+    }
+    return this.#checked.freeBytes - this.#uncheckedBytes;
+  }
+
+  #pathsOf(file: number): string[] {
+    return [this.markPathOf(file), this.pathOf(file)];
   }
 
   /** A new file survives a power cut only once the folders that lead to it are synced. */
   async #syncWithFolders(file: number): Promise<void> {
-    const paths = [this.#pathOf(file), this.#directory, this.#data];
-    await Promise.all(
-      paths.map(async (path) => {
-        const handle = await open(path, "r");
-        await handle.sync().finally(() => handle.close());
-      }),
-    );
+    await Promise.all([this.pathOf(file), this.#directory, this.#data].map(syncPath));
   }
 
   #demandSpace(bytes: number): void {
-    const { bavail, bsize } = statfsSync(this.#directory);
-    if (bavail * bsize - bytes < this.#reserveBytes) {
+    if (this.freeBytes() < bytes) {
       const reserve = `${Math.ceil(this.#reserveBytes / 2 ** 20)} MiB must stay free for Raft`;
       throw new Error(`the disk of ${this.#directory} is nearly full; ${reserve}`);
     }
-    this.#uncheckedBytes = 0;
   }
 
-  #pathOf(file: number): string {
+  markPathOf(file: number): string {
+    return this.pathOf(file).replace(/journal$/, "synced");
+  }
+
+  pathOf(file: number): string {
     return join(this.#directory, `${String(file).padStart(12, "0")}.journal`);
   }
 }
 
 /** A descriptor that is closed during a sync could be reused for another file. */
-function release({ descriptor, syncs }: OpenFile): void {
-  if (syncs === 0) close(descriptor, () => undefined);
+function release({ descriptor, mark, syncs }: OpenFile): void {
+  if (syncs > 0) return;
+  close(descriptor, () => undefined);
+  attempt(() => mark.close());
+}
+
+/** A mark that lags only detects less. */
+function attempt(changeMark: () => void): void {
+  try {
+    changeMark();
+  } catch {
+    // The journal's own writes report a failing disk.
+  }
+}
+
+/** If the file system does not tell, the writes will. */
+function availableIn(directory: string): number {
+  try {
+    const { bavail, bsize } = statfsSync(existsSync(directory) ? directory : dirname(directory));
+    return bavail * bsize;
+  } catch {
+    return Number.POSITIVE_INFINITY;
+  }
 }
 
 function namesIn(directory: string): string[] {

@@ -1,7 +1,7 @@
 // Stores the Raft log in LevelDB (the `LogStore` interface). Each write is one synced batch. The
 // data directory also holds the storeId, created once, by which peers recognize a replaced disk.
 
-import { readFileSync, renameSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { join } from "node:path";
 import { Level } from "level";
@@ -24,6 +24,7 @@ import { checkLevelFiles, hasLevelFiles } from "./level-files.js";
 import { makeDirectory } from "./make-directory.js";
 import { randomIdentity } from "./random-identity.js";
 import { changeFormat, markPath, readFormat } from "./store-format.js";
+import { renameDurably } from "./sync-path.js";
 
 /** The driver writes one batch at a time, so more waiting batches mean a defect. */
 const waitingBatchesMax = 64;
@@ -394,5 +395,5 @@ async function writeStoreIdFile(directory: string, id: StoreId): Promise<void> {
   } finally {
     await file.close();
   }
-  renameSync(`${path}.new`, path);
+  renameDurably(`${path}.new`, path);
 }

@@ -2,10 +2,11 @@
 // (durable-mark.ts) is a plain file. In later versions, it is a folder of the same name, which the
 // first release cannot open. So that release stops at once instead of misreading the data.
 
-import { mkdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type ClusterVersion, spokenVersions } from "../model/cluster-version.js";
 import { DataDirectoryError } from "./data-directory-error.js";
+import { renameDurably } from "./sync-path.js";
 
 const notice = "Only a release that speaks this version, or a later one, reads this directory.";
 
@@ -47,7 +48,7 @@ export function changeFormat(directory: string, version: ClusterVersion): void {
   const aside = `${folder}.new`;
   rmSync(aside, { recursive: true, force: true });
   if (version === 1) {
-    if (isFolder(folder)) renameSync(folder, aside);
+    if (isFolder(folder)) renameDurably(folder, aside);
     rmSync(aside, { recursive: true, force: true });
     return;
   }
@@ -55,11 +56,11 @@ export function changeFormat(directory: string, version: ClusterVersion): void {
   const path = join(isNew ? aside : folder, "format");
   if (isNew) mkdirSync(aside);
   writeFileSync(`${path}.new`, `cluster version ${version}\n${notice}\n`, { flush: true });
-  renameSync(`${path}.new`, path);
+  renameDurably(`${path}.new`, path);
   if (!isNew) return;
   // A folder cannot take the place of a file in one step. Without either, the version is 1.
   rmSync(folder, { force: true });
-  renameSync(aside, folder);
+  renameDurably(aside, folder);
 }
 
 /** Also false where no folder can exist. Creating one will report the reason. */

@@ -15,6 +15,8 @@ export type Checkpoints = {
    * damaged.
    */
   read(take: (part: Uint8Array) => boolean, done: (error: StoreError | undefined) => void): void;
+  /** Frees the space of what was read. No later process could use it, and journals may need it. */
+  discard?(): void;
   /**
    * Replaces what was left: takes part after part, as fast as the disk does; the last one is the
    * summary. `done` comes once all is durable, or nothing is.

@@ -3,6 +3,9 @@
 
 import type { StoreError } from "./log-store.js";
 
+/** A folder of journal files that only an operator deletes. */
+export type SetAsideJournal = { readonly path: string; readonly bytes: number };
+
 /** Append-only files, named by increasing numbers. */
 export type JournalFiles = {
   /** Changes whenever the operating system may have lost writes that were not synced. */
@@ -30,4 +33,18 @@ export type JournalFiles = {
   ): void;
   /** Deletes a closed file, after those of earlier calls. On failure, a later process does. */
   remove(file: number): void;
+  /** A length that the file is known to have had on disk; 0 = unknown. It is stored elsewhere. */
+  syncedBytes(file: number, done: (bytes: number) => void): void;
+  /** Keeps closed files in a folder of this name, where they outlast `remove` and a power cut. */
+  setAside(
+    files: readonly number[],
+    name: string,
+    done: (error: StoreError | undefined) => void,
+  ): void;
+  /** The folders of `setAside`, as of a moment ago. */
+  listSetAside(): readonly SetAsideJournal[];
+  /** About how much more can be appended. It is cheap to ask. */
+  freeBytes(): number;
+  /** For messages. */
+  pathOf(file: number): string;
 };

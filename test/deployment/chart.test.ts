@@ -102,7 +102,7 @@ describe.skipIf(!hasHelm)("the chart (needs helm in PATH or HELM_BIN)", () => {
   });
 
   it.each([
-    ["memoryMb=16384", "22Gi", 325],
+    ["memoryMb=16384", "86Gi", 325],
     ["memoryMb=16384,storage=1Ti,stopSeconds=90", "1Ti", 90],
     ["memoryMb=64,extraArgs={--stop-timeout=30s}", "4Gi", 30],
   ])("gives %s a volume of %s and %d s to stop", (values, storage, seconds) => {

@@ -106,7 +106,7 @@ describe.skipIf(!hasKubernetes)("a release (needs Helm 4 and KUBERNETES_BIN)", (
     expect(await release.upgrade("--set=replicas=4")).not.toContain("WARNING");
     await release.scale(6);
     const notes = await release.upgrade("--set=memoryMb=16384");
-    expect(notes).toMatch(/keeps its 6 replicas.*WARNING: 4Gi .* 22Gi/s);
+    expect(notes).toMatch(/keeps its 6 replicas.*WARNING: 8Gi .* 86Gi/s);
     expect((await specOf(release))?.replicas).toBe(6);
     await release.upgrade("--set=replicas=5", "--force-conflicts");
     expect((await specOf(release))?.replicas).toBe(5);

@@ -69,6 +69,7 @@ describe("an outage", () => {
     let now = 0;
     let sent = 0;
     const leases = new LeaseDriver({
+      isSilent: () => false,
       self: primary,
       clock: { now: () => instant(now), wall: () => now },
       logger: log,

@@ -48,6 +48,11 @@ function journaled() {
     close: () => undefined,
     read: () => expect.unreachable(),
     remove: () => undefined,
+    syncedBytes: () => expect.unreachable(),
+    setAside: () => expect.unreachable(),
+    listSetAside: () => [],
+    pathOf: String,
+    freeBytes: () => Number.POSITIVE_INFINITY,
   };
   const writer = { storeId: storeId("1".repeat(32)), incarnation: incarnation(1) };
   const catalog = new Catalog(files, writer.storeId);
@@ -59,6 +64,8 @@ function journaled() {
       clock: { now: () => 0, wall: () => 0 } as never,
       timers: { soon, after: () => ({ cancel: () => undefined }) } as never,
       pace: { slackBytes: 16_384, chunkBytes: 65_536, chunkPauseMs: 0 },
+      needsSyncs: () => false,
+      space: { isLow: false, isCompacting: false, review: () => undefined, admit: () => true },
       onClosed: () => undefined,
       onError: ({ message }) => expect.unreachable(message),
     },

@@ -15,6 +15,7 @@ import { fanOutScenarios } from "./fan-outs.js";
 import { handOverScenarios } from "./hand-over-release.js";
 import { homeMoveScenarios } from "./home-moves.js";
 import { hotKeyScenarios } from "./hot-keys.js";
+import { diskScenarios } from "./imperfect-disks.js";
 import { journalScenarios } from "./journals.js";
 import { leaseChangeScenarios } from "./lease-changes.js";
 import { leaseScenarios } from "./lease-scenarios.js";
@@ -93,6 +94,7 @@ export const directedScenarios: readonly Directed[] = [
   ...recoveryScenarios,
   ...restartScenarios,
   ...journalScenarios,
+  ...diskScenarios,
   ...durableRecoveryScenarios,
   ...queueFailureScenarios,
   ...partialCheckpointScenarios,

@@ -57,7 +57,9 @@ const killed: Directed = {
     const index = indexOf(stage);
     for (const node of stage.others()) stage.kill(node);
     for (const node of stage.others(stage.node(3))) node.boot();
-    demandOutcome(stage, reopened(stage, index), "exact");
+    demandOutcome(stage, reopened(stage, index, 45_000), "exact");
+    const isUnconfirmed = stage.cluster.control.newest.losses.at(-1)?.isUnconfirmed === true;
+    stage.demand(isUnconfirmed, "I45", "a recovery without one member counts as confirmed");
     written.check();
   },
 };

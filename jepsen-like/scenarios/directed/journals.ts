@@ -2,6 +2,7 @@
 // must have all acknowledged writes on disk, whatever happened to its replica or disk before.
 
 import { utf8 } from "../../../src/base/bytes.js";
+import { acceptDamage } from "../faults/journal-faults.js";
 import type { Directed } from "./directed.js";
 import {
   awaitWhole,
@@ -277,6 +278,7 @@ const damaged: Directed = {
     new Written(stage).put("damaged");
     written.values.set("damaged", undefined);
     journal.flipBit(100);
+    acceptDamage(stage.cluster);
     demandOutcome(stage, crashAll(stage), "lossy");
     written.check();
     awaitWhole(stage);

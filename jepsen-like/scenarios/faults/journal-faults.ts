@@ -2,7 +2,9 @@
 // its sync mode.
 
 import { instant } from "../../../src/base/time.js";
+import { recoveringNamespaces } from "../../../src/control/state/recovery-source.js";
 import { journalModes } from "../../../src/model/settings.js";
+import type { SimCluster } from "../../world/sim/sim-cluster.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import { type Begun, type FaultContext, namesOf, nothingToUndo } from "./fault.js";
 
@@ -36,7 +38,26 @@ export function hangJournal({ cluster, duration }: FaultContext, node: SimNode):
 export function rotJournal({ cluster }: FaultContext, node: SimNode): Begun {
   if (!node.disk.journal.flipBit()) return undefined;
   for (const one of cluster.nodes.values()) one.kill();
+  acceptDamage(cluster);
   return { whom: node.id, undo: () => cluster.bootAll() };
+}
+
+/** From now on, an operator reopens the namespaces that report a damaged journal. */
+export function acceptDamage(cluster: SimCluster): void {
+  cluster.scheduler.after(2000, () => acceptDamage(cluster));
+  const running = cluster.leader()?.running;
+  for (const { name, damage } of recoveringNamespaces(cluster.control.newest)) {
+    if (damage.length === 0) continue;
+    running?.process.run("client", () => {
+      const options = {
+        requestId: "",
+        basisIndex: 0,
+        deadline: instant(running.clock.now() + 2000),
+      };
+      const command = { kind: "recover-namespace", name, locks: false } as const;
+      running.admin.change(command, options, () => undefined);
+    });
+  }
 }
 
 export function changeJournalMode({ cluster, random }: FaultContext): Begun {

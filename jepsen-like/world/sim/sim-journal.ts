@@ -8,7 +8,13 @@ import type { Random } from "../../../src/base/random.js";
 import type { JournalFiles } from "../../../src/ports/journal-files.js";
 import type { Scheduler } from "./scheduler.js";
 
-type File = { parts: Uint8Array[]; length: number; synced: number; isListed: boolean };
+type File = {
+  parts: Uint8Array[];
+  length: number;
+  synced: number;
+  mark: number;
+  isListed: boolean;
+};
 
 /** `lost` = nothing unsynced survives; `random` = any part of each file's tail does. */
 export type PowerCut = "lost" | "random";
@@ -18,8 +24,12 @@ export class SimJournal {
   fault: "full" | "failing" | "unreadable" | undefined;
   /** Milliseconds that a sync or a read takes, at most. */
   delayMsMax = 4;
+  /** The size at which appends fail. */
+  capacity = Number.POSITIVE_INFINITY;
   /** No sync ends before this true time. */
   hangsUntil = 0;
+  /** The contents of the files that were set aside, by folder and number. */
+  readonly setAside = new Map<string, Uint8Array>();
   readonly #scheduler: Scheduler;
   readonly #random: Random;
   readonly #files = new Map<number, File>();
@@ -53,7 +63,7 @@ export class SimJournal {
       list: () => [...this.#files.keys()],
       create: () => {
         if (this.fault === "full") throw new Error("no space left on device");
-        this.#files.set(++newest, { parts: [], length: 0, synced: 0, isListed: false });
+        this.#files.set(++newest, { parts: [], length: 0, synced: 0, mark: 0, isListed: false });
         return newest;
       },
       append: (number, bytes) => this.#append(number, bytes),
@@ -65,6 +75,7 @@ export class SimJournal {
           else if (this.fault === "failing" || file === undefined) done({ message: "I/O error" });
           else {
             Object.assign(file, { synced: Math.max(file.synced, length), isListed: true });
+            file.mark = file.synced;
             done(undefined);
           }
         };
@@ -79,6 +90,18 @@ export class SimJournal {
         });
       },
       remove: (number) => void this.#files.delete(number),
+      syncedBytes: (number, done) => later(() => done(this.#files.get(number)?.mark ?? 0)),
+      setAside: (numbers, name, done) => {
+        later(() => {
+          for (const [number, file] of this.#files) {
+            if (numbers.includes(number)) this.setAside.set(`${name}/${number}`, contentsOf(file));
+          }
+          done(undefined);
+        });
+      },
+      listSetAside: () => [...this.setAside].map(([path, { length }]) => ({ path, bytes: length })),
+      freeBytes: () => this.#freeBytes(),
+      pathOf: (number) => `${number}.journal`,
     };
   }
 
@@ -93,7 +116,14 @@ export class SimJournal {
       const bytes = concatBytes([contentsOf(file).subarray(0, kept), new Uint8Array(zeros)]);
       const { length } = bytes;
       if (!file.isListed && (cut === "lost" || random.chance(0.3))) this.#files.delete(number);
-      else this.#files.set(number, { parts: [bytes], length, synced: length, isListed: true });
+      else
+        this.#files.set(number, {
+          ...file,
+          parts: [bytes],
+          length,
+          synced: length,
+          isListed: true,
+        });
     }
   }
 
@@ -111,14 +141,41 @@ export class SimJournal {
     return true;
   }
 
+  /** Cuts the newest file down to this fraction of its length. */
+  truncate(fraction: number): void {
+    const file = [...this.#files.values()].at(-1);
+    if (file === undefined) return;
+    const length = Math.floor(file.length * fraction);
+    Object.assign(file, { parts: [contentsOf(file).slice(0, length)], length, synced: length });
+  }
+
+  /** The contents of all files. */
+  contents(): Uint8Array[] {
+    return [...this.#files.values()].map((file) => contentsOf(file).slice());
+  }
+
+  /** Takes a backup, and returns the function that puts it back. */
+  backUp(): () => void {
+    const saved = structuredClone(this.#files);
+    return () => {
+      this.#files.clear();
+      for (const [number, file] of saved) this.#files.set(number, file);
+    };
+  }
+
   /** Somebody deletes all files. */
   wipe(): void {
     this.#files.clear();
   }
 
+  #freeBytes(): number {
+    return Number.isFinite(this.capacity) ? this.capacity - this.bytes : this.capacity;
+  }
+
   #append(number: number, bytes: Uint8Array): void {
     const file = this.#files.get(number);
     if (file === undefined) throw new Error("no such file");
+    if (bytes.length > this.#freeBytes()) throw new Error("no space left on device");
     const length = this.fault === "full" ? this.#random.between(0, bytes.length - 1) : bytes.length;
     file.parts.push(bytes.slice(0, length));
     file.length += length;

@@ -24,9 +24,9 @@
 {{- $count -}}
 {{- end -}}
 
-{{/* Room for a checkpoint of all items with 25% to spare, and 2 GiB for the Raft log. */}}
+{{/* A checkpoint with 25% to spare, journals of four times the items, and 2 GiB for the rest. */}}
 {{- define "holdfast.neededStorage" -}}
-{{- max 4 (add 2 (div (add (mul (int .Values.memoryMb) 5) 4095) 4096)) }}Gi
+{{- max 4 (add 2 (div (add (mul (int .Values.memoryMb) 21) 4095) 4096)) }}Gi
 {{- end -}}
 
 {{/* The volume size. Kubernetes rejects a change, so the default is the installed size. */}}

@@ -188,7 +188,9 @@ const durableTexts = {
   lost: "No node had the data of the durable namespaces, so they restarted empty.",
 };
 
-function lossText({ clean, lostCount, from, keptThrough, staleIn, durable }: LossRecord): string {
+function lossText(loss: LossRecord): string {
+  const { clean, lostCount, from, keptThrough, staleIn, durable, isUnconfirmed } = loss;
+  if (isUnconfirmed) return "Durable namespaces were recovered from one journal, unconfirmed.";
   if (durable !== undefined) return durableTexts[durable];
   if (staleIn !== undefined) {
     return `A long outage left ${lostCount} items stale in namespaces: ${staleIn.join(", ")}.`;

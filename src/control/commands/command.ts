@@ -91,6 +91,9 @@ const offerItem = struct({
   isFailed: flag,
   /** Whether the node has seen the shard closed for `recovery_timeout`. */
   isOverdue: flag,
+  /** Set if it has seen the shard closed for as long as an exact offer waits for others. */
+  isComparisonOver: lackable(since(5, optional(flag), undefined), undefined),
+  problem: lackable(since(5, optional(text()), undefined), undefined),
 });
 
 const settingsChange = struct({

@@ -22,6 +22,7 @@ import {
   pauseOf,
   splitsByShard,
 } from "../state/operation.js";
+import { mergedGaps } from "../state/recovery-gaps.js";
 import { isActive } from "../state/registry.js";
 import type { BeginMerge, CommandResult, MergeShards } from "./command.js";
 import { abortHandOver } from "./hand-over.js";
@@ -174,6 +175,7 @@ function putJoined(
     idSince: next.epoch,
     isSplitOff: lower.isSplitOff,
     recoverySet: mergedRecoverySet(parts.map(({ shard }) => shard)),
+    gaps: mergedGaps(parts.map(({ shard }) => shard)),
     lockWait: mergedLockWait(parts.map(({ shard }) => shard)),
   });
 }

@@ -3,7 +3,7 @@
 // restores the shard, and an operator may end the wait for the others.
 
 import type { Epoch } from "../../model/ids.js";
-import { firstSequence } from "../../model/sequence.js";
+import { firstSequence, noSequence } from "../../model/sequence.js";
 import {
   followersOf,
   type Member,
@@ -17,7 +17,8 @@ import {
 } from "../../model/shard-map.js";
 import type { Draft } from "../state/draft.js";
 import { durableNamespaces, hasItemsIn } from "../state/durable-namespaces.js";
-import { sourceOf } from "../state/recovery-source.js";
+import { checkedRecoverySince, withGap } from "../state/recovery-gaps.js";
+import { isConfirmed, sourceOf } from "../state/recovery-source.js";
 import { isCurrent } from "../state/registry.js";
 import type { CommandResult, MakeOffers, RecoverNamespace, Restore } from "./command.js";
 import { withLockWait } from "./lock-waits.js";
@@ -29,18 +30,24 @@ export function applyOffers(draft: Draft, { by, items }: MakeOffers): CommandRes
   if (!isCurrent(draft.nodes, by)) return refused(draft, "CONFLICT", `${memberText(by)} is stale`);
   const batch = new Batch(draft);
   for (const { shard: id, since, isIntact, isOverdue, ...contents } of items) {
-    const { last, isWhole, lacking, isFailed } = contents;
+    const { last, isWhole, lacking, isFailed, problem } = contents;
     batch.shard(id, (shard) => {
       const { recovery } = shard;
       if (recovery?.since !== since) return conflict(`shard ${id} is not closed since ${since}`);
       const member = membershipOf(draft, shard, by);
       // ⚑ exact-needs-membership
       const isExact = isIntact && member !== undefined && last >= member.floor;
-      const offer = { by, last, isWhole, lacking, isExact, isFailed };
+      const offer = { by, last, isWhole, lacking, isExact, isFailed, problem };
       // A repeated offer keeps its place, which breaks ties.
       const at = recovery.offers.findIndex((one) => one.by.node === by.node);
       const offers = at < 0 ? [...recovery.offers, offer] : recovery.offers.with(at, offer);
-      const next = { ...recovery, offers, isOverdue: recovery.isOverdue || isOverdue };
+      const isComparisonOver = recovery.isComparisonOver ?? contents.isComparisonOver;
+      const next = {
+        ...recovery,
+        offers,
+        isComparisonOver,
+        isOverdue: recovery.isOverdue || isOverdue,
+      };
       draft.putShard({ ...shard, recovery: next });
       return undefined;
     });
@@ -72,7 +79,8 @@ export function applyRestore(draft: Draft, { shard: id, since, by }: Restore): C
   return batch.result();
 }
 
-function restore(draft: Draft, shard: Shard, { by, isExact, lacking }: Offer): void {
+function restore(draft: Draft, shard: Shard, offer: Offer): void {
+  const { by, isExact, lacking } = offer;
   const { id, recovery, primary: from } = shard;
   if (recovery === undefined) return;
   const epoch = draft.index as Epoch;
@@ -100,13 +108,23 @@ function restore(draft: Draft, shard: Shard, { by, isExact, lacking }: Offer): v
     restored: { epoch, since: recovery.since, by, start: firstSequence(next.ordinal), namespaces },
   };
   const followers = withoutMember(followersOf(shard), by);
-  draft.putShard(withLockWait(draft, withFollowers(reopened, followers)));
   const hasAll = isExact && lacking.length === 0;
+  const isChecked = draft.clusterVersion >= checkedRecoverySince;
+  const isUnconfirmed = hasAll && isChecked && !isConfirmed(shard, offer);
+  const isAllTaken = offer.isWhole && namespaces.length === recovery.namespaces.length;
+  const doubted = withGap(draft, reopened, isAllTaken ? offer.last : noSequence);
+  // ⚑ doubtful-recovery-leaves-a-gap
+  const recorded = hasAll && !isUnconfirmed ? reopened : doubted;
+  draft.putShard(withLockWait(draft, withFollowers(recorded, followers)));
   // ⚑ lossy-recovery-is-recorded
   const durable = hasAll ? "exact" : "lossy";
   const loss = { shard: id, fromEpoch: shard.epoch, toEpoch: epoch, from, clean: false };
-  draft.addLoss({ ...loss, keptThrough: 0, lostCount: "unknown", durable });
-  const reason = hasAll ? "no acknowledged write is lost" : "recent writes may be lost";
+  const doubt = isUnconfirmed ? { isUnconfirmed } : {};
+  draft.addLoss({ ...loss, keptThrough: 0, lostCount: "unknown", durable, ...doubt });
+  const exactly = isUnconfirmed
+    ? "the journal looks complete, but not all replicas could confirm it"
+    : "no acknowledged write is lost";
+  const reason = hasAll ? exactly : "recent writes may be lost";
   draft.note({ kind: "restore", shards: [id], from: from?.node ?? "", to: by.node, reason });
 }
 

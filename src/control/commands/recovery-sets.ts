@@ -3,7 +3,7 @@
 // leaves the recovery set only when the primary removes it from the in-sync set.
 
 import type { Epoch } from "../../model/ids.js";
-import { firstSequence } from "../../model/sequence.js";
+import { firstSequence, noSequence } from "../../model/sequence.js";
 import {
   hasMember,
   isWithin,
@@ -14,6 +14,7 @@ import {
 import type { ControlState } from "../state/control-state.js";
 import type { Draft } from "../state/draft.js";
 import { durableIdsIn, durableNamespaces } from "../state/durable-namespaces.js";
+import { withGap } from "../state/recovery-gaps.js";
 import { sourceOf } from "../state/recovery-source.js";
 
 export function settleRecoverySets(draft: Draft, before: ControlState): void {
@@ -40,8 +41,8 @@ function settled(draft: Draft, shard: Shard, earlier: Shard | undefined): Shard 
   }
   if (recovery === undefined) {
     // A promoted read replica has a history of its own.
-    const kept = shard.staleEpoch === since ? undefined : shard.recoverySet;
-    return { ...shard, recoverySet: withInSync(draft, { ...shard, recoverySet: kept }, earlier) };
+    const kept = shard.staleEpoch === since ? restarted(draft, shard) : shard;
+    return { ...kept, recoverySet: withInSync(draft, kept, earlier) };
   }
   // Offers are for the slots of one shard.
   const isSplit = earlier === undefined || !isWithin(earlier.slots, shard.slots);
@@ -52,8 +53,13 @@ function settled(draft: Draft, shard: Shard, earlier: Shard | undefined): Shard 
   if (namespaces.length > 0 && sourceOf(draft, closed).kind !== "empty") return closed;
   // ⚑ empty-reopening-is-recorded
   if (namespaces.length > 0) recordTotalLoss(draft, shard);
-  const open = { ...shard, recovery: undefined, recoverySet: undefined };
+  const open = restarted(draft, shard);
   return { ...open, recoverySet: withInSync(draft, open, undefined) };
+}
+
+/** The shard goes on without any of its journals. */
+function restarted(draft: Draft, shard: Shard): Shard {
+  return withGap(draft, { ...shard, recovery: undefined, recoverySet: undefined }, noSequence);
 }
 
 function recordTotalLoss(draft: Draft, { id, epoch }: Shard): void {

@@ -118,6 +118,8 @@ const loss = struct({
   staleIn: lackable(since(4, optional(list(text())), undefined), undefined),
   /** What became of the shard's durable namespaces; undefined = as of the others. */
   durable: lackable(since(4, optional(word(durableOutcomes)), undefined), undefined),
+  /** Set if an exact journal could not be checked against those of all other in-sync replicas. */
+  isUnconfirmed: lackable(since(5, optional(flag), undefined), undefined),
 });
 export type LossRecord = ValueOf<typeof loss>;
 

@@ -6,6 +6,7 @@ import type { NodeId } from "../../model/ids.js";
 import type { Offer, Shard } from "../../model/shard-map.js";
 import type { ControlState } from "./control-state.js";
 import { hasItemsIn } from "./durable-namespaces.js";
+import { checkedRecoverySince } from "./recovery-gaps.js";
 import { isEligible, memberOf } from "./registry.js";
 
 export type Source =
@@ -14,39 +15,93 @@ export type Source =
   | { readonly kind: "empty" }
   | { readonly kind: "wait"; readonly nodes: readonly NodeId[] };
 
-type Cluster = Pick<ControlState, "nodes" | "settings">;
+type Cluster = Pick<ControlState, "nodes" | "settings" | "clusterVersion">;
 
-export function sourceOf({ nodes, settings }: Cluster, shard: Shard): Source {
-  const { recovery, recoverySet = [] } = shard;
+export function sourceOf(cluster: Cluster, shard: Shard): Source {
+  const { nodes, clusterVersion } = cluster;
+  const { recovery } = shard;
   if (recovery === undefined) return { kind: "wait", nodes: [] };
-  const answers = recovery.offers.filter(({ by }) => isEligible(nodes, by));
+  const answers = answersOf(cluster, shard);
   const offers = answers.filter(({ last, isFailed }) => last > 0 && !isFailed);
+  // ⚑ newest-offer-wins
+  const ranked = offers.toSorted((a, b) => +b.isWhole - +a.isWhole || b.last - a.last);
+  const awaited = recovery.isForced ? [] : awaitedNodes(cluster, shard, answers);
+  const compares = clusterVersion >= checkedRecoverySince;
   // ⚑ exact-offer-first
-  const exact = offers.find(({ isExact }) => isExact);
-  if (exact !== undefined) return { kind: "restore", offer: exact };
+  const exact = (compares ? ranked : offers).find(({ isExact }) => isExact);
+  if (exact !== undefined) {
+    // A journal that was put back from a backup looks exact. Only another one can refute that.
+    // ⚑ exact-offers-are-compared
+    const waits = compares && !recovery.isComparisonOver && !recovery.isOverdue;
+    const members = waits ? awaited.filter((node) => isMember(shard, node)) : [];
+    if (members.length > 0) return { kind: "wait", nodes: members };
+    return { kind: "restore", offer: exact };
+  }
 
-  const hasAnswered = (node: NodeId): boolean => answers.some(({ by }) => by.node === node);
   const unanswered = [...nodes.values()]
-    .filter((node) => isEligible(nodes, memberOf(node)) && !hasAnswered(node.id))
+    .filter((node) => isEligible(nodes, memberOf(node)) && !isAmong(answers, node.id))
     .map(({ id }) => id);
   // ⚑ live-nodes-are-awaited
   if (unanswered.length > 0 && !recovery.isOverdue) return { kind: "wait", nodes: unanswered };
 
-  const absent = recoverySet.filter(({ node, storeId }) => {
-    const record = nodes.get(node);
-    const mayReturn = record?.storeId === storeId && record.state !== "GONE";
-    return mayReturn && !hasAnswered(node) && settings.journal !== "off";
-  });
-  const failed = answers.filter(({ isFailed }) => isFailed).map(({ by }) => by);
-  const awaited = recovery.isForced ? [] : [...absent, ...failed].map(({ node }) => node);
-  // ⚑ newest-offer-wins
-  const [best] = offers.toSorted((a, b) => +b.isWhole - +a.isWhole || b.last - a.last);
+  const [best] = ranked;
   // Without any offer, only an operator may give the data up.
   // ⚑ members-are-awaited
   if (awaited.length > 0 && (!recovery.isOverdue || best === undefined)) {
     return { kind: "wait", nodes: awaited };
   }
+  const damaged = unrepairable(shard, answers, best);
+  // ⚑ damage-awaits-the-operator
+  if (damaged.length > 0 && !recovery.isForced) return { kind: "wait", nodes: damaged };
   return best === undefined ? { kind: "empty" } : { kind: "restore", offer: best };
+}
+
+/** Whether every member of the recovery set has shown a sound journal that has no more than this. */
+export function isConfirmed({ recoverySet = [], recovery }: Shard, chosen: Offer): boolean {
+  return recoverySet.every(({ node }) => {
+    const offer = recovery?.offers.find(({ by }) => by.node === node);
+    return offer !== undefined && isSound(offer) && offer.last <= chosen.last;
+  });
+}
+
+function answersOf({ nodes }: Cluster, { recovery }: Shard): Offer[] {
+  return recovery?.offers.filter(({ by }) => isEligible(nodes, by)) ?? [];
+}
+
+/** Members that may yet return, and nodes that cannot read or replay their journals at present. */
+function awaitedNodes(
+  { nodes, settings }: Cluster,
+  { recoverySet = [] }: Shard,
+  answers: readonly Offer[],
+): NodeId[] {
+  const absent = recoverySet.filter(({ node, storeId }) => {
+    const record = nodes.get(node);
+    const mayReturn = record?.storeId === storeId && record.state !== "GONE";
+    return mayReturn && !isAmong(answers, node) && settings.journal !== "off";
+  });
+  const failed = answers.filter(({ isFailed }) => isFailed).map(({ by }) => by);
+  return [...absent, ...failed].map(({ node }) => node);
+}
+
+/** The nodes with damaged journals for which no other member's journal can stand in. */
+function unrepairable(shard: Shard, answers: readonly Offer[], best: Offer | undefined): NodeId[] {
+  const ofMembers = answers.filter(({ by }) => isMember(shard, by.node));
+  if (ofMembers.some((offer) => offer.isWhole && isSound(offer))) return [];
+  return answers
+    .filter((offer) => best === undefined || offer === best || ofMembers.includes(offer))
+    .flatMap(({ by, problem, isFailed }) => (problem === undefined || isFailed ? [] : by.node));
+}
+
+function isSound({ last, isFailed, problem }: Offer): boolean {
+  return last > 0 && !isFailed && problem === undefined;
+}
+
+function isMember({ recoverySet = [] }: Shard, node: NodeId): boolean {
+  return recoverySet.some((member) => member.node === node);
+}
+
+function isAmong(answers: readonly Offer[], node: NodeId): boolean {
+  return answers.some(({ by }) => by.node === node);
 }
 
 /** A namespace that some shards do not fully serve, because they lost all in-sync replicas. */
@@ -55,6 +110,9 @@ export type RecoveringNamespace = {
   readonly shards: number[];
   /** The nodes whose journals it waits for; none = it is being restored. */
   readonly awaited: string[];
+  /** Where journals are damaged, and why others cannot be read or replayed. */
+  readonly damage: string[];
+  readonly failures: string[];
   /** Whether it only grants no locks, until the lost ones have expired. */
   readonly locksOnly: boolean;
 };
@@ -72,6 +130,15 @@ export function recoveringNamespaces(state: ControlState): RecoveringNamespace[]
     if (shards.length === 0) return [];
     const sources = closed.map((shard) => sourceOf(state, shard));
     const awaited = [...new Set(sources.flatMap((one) => (one.kind === "wait" ? one.nodes : [])))];
-    return { name: namespace.name, shards: shards.map(({ id }) => id), awaited, locksOnly };
+    const answers = closed.flatMap((shard) => answersOf(state, shard));
+    const damage = problemsOf(answers.filter(({ isFailed }) => !isFailed));
+    const failures = problemsOf(answers.filter(({ isFailed }) => isFailed));
+    const ids = shards.map(({ id }) => id);
+    return { name: namespace.name, shards: ids, awaited, damage, failures, locksOnly };
   });
+}
+
+function problemsOf(offers: readonly Offer[]): string[] {
+  const texts = offers.flatMap(({ by, problem }) => (problem ? `on ${by.node}, ${problem}` : []));
+  return [...new Set(texts)];
 }

@@ -46,6 +46,8 @@ export function recoveredState(
       inSync: [],
       followers: undefined,
       pendingOp: undefined,
+      // Its offers and timeouts are void. The first cold start closes the shard again.
+      recovery: undefined,
     })),
     operations: ended(lost.operations, index, reason),
     underWay: new Map(),

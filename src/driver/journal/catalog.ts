@@ -1,7 +1,8 @@
 // An index of the files (segments) of a node's write-ahead log: their headers, whether they are
 // synced, and which of them are still needed (PROTOCOL §21).
 
-import type { Slot, StoreId } from "../../model/ids.js";
+import type { Sequence, Slot, StoreId } from "../../model/ids.js";
+import { noSequence } from "../../model/sequence.js";
 import type { SlotRange } from "../../model/shard-map.js";
 import { slotCount } from "../../model/slot.js";
 import type { JournalFiles } from "../../ports/journal-files.js";
@@ -9,12 +10,14 @@ import type { StoreError } from "../../ports/log-store.js";
 import { type SegmentHeader, segmentHeader } from "./segment-format.js";
 import { readSegment } from "./segment-reader.js";
 import { overlapOf, withoutRange } from "./slot-ranges.js";
-import type { Task } from "./task.js";
+import { resultOf, type Task } from "./task.js";
 
 export type Segment = {
   readonly file: number;
   /** undefined = it is unreadable, so it may have had any slots. */
   readonly header: SegmentHeader | undefined;
+  /** The replica's last sequence when the segment began; 0 = unknown. */
+  readonly first: Sequence;
   /** Why the disk did not return its header. Unlike damage, this may pass. */
   readonly readError?: string;
   /** `open` = a replica appends to it. The others never change their contents. */
@@ -25,7 +28,7 @@ export type Segment = {
   bytes: number;
 };
 
-type Found = Pick<Segment, "header" | "readError"> | "torn";
+type Found = Pick<Segment, "header" | "first" | "readError"> | "torn";
 type Done = (error: StoreError | undefined) => void;
 
 const allSlots: SlotRange = { lo: 0 as Slot, hi: (slotCount - 1) as Slot };
@@ -38,18 +41,21 @@ export class Catalog {
   readonly files: JournalFiles;
   /** Whether the segments of earlier processes are known. */
   isLoaded: boolean;
+  /** The files of other stores, which this data directory had before. */
+  readonly foreign = new Map<StoreId, number[]>();
   readonly #segments = new Map<number, Segment>();
   readonly #earlier: readonly number[];
-  readonly #storeId: StoreId;
+  readonly #storeId: StoreId | undefined;
 
-  constructor(files: JournalFiles, storeId: StoreId) {
+  /** @param storeId undefined = the files are only read, whichever store wrote them */
+  constructor(files: JournalFiles, storeId: StoreId | undefined) {
     this.#storeId = storeId;
     this.files = files;
     this.#earlier = files.list();
     this.isLoaded = this.#earlier.length === 0;
   }
 
-  /** Reads the headers of earlier processes. Segments of another store are left alone. */
+  /** Reads the headers of earlier processes. */
   *load(): Task<void> {
     for (const file of this.#earlier) this.#enter(file, yield* this.#headerOf(file));
     this.isLoaded = true;
@@ -74,13 +80,13 @@ export class Catalog {
 
   get hasClosed(): boolean {
     for (const { state } of this.#segments.values()) if (state !== "open") return true;
-    return false;
+    return this.foreign.size > 0;
   }
 
   /** @throws {Error} if the disk fails */
-  create(header: SegmentHeader): Segment {
+  create(header: SegmentHeader, first: Sequence): Segment {
     const file = this.files.create();
-    const segment: Segment = { file, header, state: "open", hasSyncedBase: false, bytes: 0 };
+    const segment: Segment = { file, header, first, state: "open", hasSyncedBase: false, bytes: 0 };
     this.#segments.set(file, segment);
     return segment;
   }
@@ -110,10 +116,10 @@ export class Catalog {
   }
 
   /**
-   * Deletes the closed segments whose slots all have a newer base.
+   * The closed segments whose slots all have a newer base, oldest first.
    * @param neededOf the parts of these slots that this node must still be able to restore
    */
-  collect(neededOf: (slots: SlotRange) => readonly SlotRange[]): void {
+  obsolete(neededOf: (slots: SlotRange) => readonly SlotRange[]): Segment[] {
     const ancestors = new Set<Segment>();
     const bases: SlotRange[] = [];
     const obsolete: Segment[] = [];
@@ -129,8 +135,7 @@ export class Catalog {
       }
       if (segment.hasSyncedBase) bases.push(slots);
     }
-    // Oldest first: without its successor, a segment would seem to be up to date.
-    for (const segment of obsolete.reverse()) this.remove(segment);
+    return obsolete.reverse();
   }
 
   #syncOne(segment: Segment, done: Done): void {
@@ -148,27 +153,36 @@ export class Catalog {
 
   #enter(file: number, found: Found): void {
     this.#segments.delete(file);
-    if (found === "torn") this.files.remove(file);
-    else if (found.header === undefined || found.header.storeId === this.#storeId) {
+    const own = this.#storeId;
+    if (found === "torn") {
+      if (own !== undefined) this.files.remove(file);
+    } else if (own !== undefined && found.header !== undefined && found.header.storeId !== own) {
+      const { storeId } = found.header;
+      this.foreign.set(storeId, [...(this.foreign.get(storeId) ?? []), file]);
+    } else {
       this.#segments.set(file, { file, state: "closed", hasSyncedBase: false, bytes: 0, ...found });
     }
   }
 
   *#headerOf(file: number): Task<Found> {
     let header: SegmentHeader | undefined;
+    let first = noSequence;
     try {
       const isSound = yield* readSegment({
         files: this.files,
         file,
         bytesMax: 1,
-        take: ({ body }) => {
+        take: ({ body, last }) => {
+          first = last;
           header = segmentHeader.decode(body);
           return undefined;
         },
       });
-      return header === undefined && isSound ? "torn" : { header };
+      if (header !== undefined || !isSound) return { header, first };
+      const synced = yield* resultOf<number>((done) => this.files.syncedBytes(file, done));
+      return synced === 0 ? "torn" : { header, first };
     } catch (error) {
-      return { header, readError: error instanceof Error ? error.message : String(error) };
+      return { header, first, readError: error instanceof Error ? error.message : String(error) };
     }
   }
 }

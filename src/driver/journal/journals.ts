@@ -4,6 +4,7 @@
 
 import type { Instant } from "../../base/time.js";
 import type { ControlState } from "../../control/state/control-state.js";
+import { durableNamespaces } from "../../control/state/durable-namespaces.js";
 import type { ShardId, StoreId } from "../../model/ids.js";
 import {
   hasMember,
@@ -19,6 +20,8 @@ import type { Metrics } from "../../ports/metrics.js";
 import type { Timer } from "../../ports/timers.js";
 import type { Replica } from "../../replication/replica.js";
 import { Catalog } from "./catalog.js";
+import { DiskSpace } from "./disk-space.js";
+import { Disposal } from "./disposal.js";
 import { Recoveries, type RecoveriesParts } from "./recoveries.js";
 import {
   type Inheritance,
@@ -36,6 +39,7 @@ type JournaledShard = {
   readonly store: ShardStore;
   readonly replica: Replica;
   readonly journal: ShardJournal;
+  readonly row: { withdraw(): void };
 };
 
 export type JournalsOptions = Omit<RecoveriesParts, "catalog" | "onProgress"> & {
@@ -54,9 +58,12 @@ export class Journals {
   readonly recoveries: Recoveries;
   readonly #options: JournalsOptions;
   readonly #catalog: Catalog;
+  readonly #disposal: Disposal;
+  readonly #space: DiskSpace;
   readonly #surroundings: JournalSurroundings;
   readonly #cancelLoad: () => void;
   #timer: Timer | undefined;
+  #lastError = "";
   #isDue = false;
   #isStopped = false;
 
@@ -65,15 +72,25 @@ export class Journals {
     this.#options = options;
     const catalog = new Catalog(files, storeId);
     this.#catalog = catalog;
+    this.#disposal = new Disposal({ catalog, clock, logger });
     this.recoveries = new Recoveries({ ...options, catalog, onProgress: this.#tendSoon });
+    const journals = (): ShardJournal[] =>
+      Array.from(options.copies.values(), (one) => one.journal);
+    this.#space = new DiskSpace({ files, clock, journals, onChange: this.#tendSoon });
     this.#surroundings = {
+      space: this.#space,
       catalog,
       clock,
       timers,
       writer: { storeId, incarnation: self.incarnation },
       pace: options.pace ?? usualPace,
+      needsSyncs: (ids) =>
+        durableNamespaces(options.state()).some(({ id, config }) => {
+          return config.onLoss === "empty" && ids.includes(id);
+        }),
       onClosed: this.#tendSoon,
       onError: ({ message: reason }) => {
+        this.#lastError = reason;
         metrics.count("holdfast_journal_errors_total");
         logger.error("cannot write the journal (write-ahead log); retrying", { reason });
         this.#tendSoon();
@@ -91,10 +108,32 @@ export class Journals {
     return this.#options.clock.now();
   }
 
+  /** Why some journal here does not take all writes. */
+  get problem(): string | undefined {
+    let problem: string | undefined;
+    for (const { journal } of this.#options.copies.values()) {
+      if (journal.hasFailed) return `cannot write its journal: ${this.#lastError}`;
+      if (journal.isShortOfSpace) problem = "has a nearly full disk, so durable data cannot grow";
+    }
+    return problem;
+  }
+
+  /** Whether replies of a primary here wait for its disk. */
+  get isHoldingReplies(): boolean {
+    return [...this.#options.copies.values()].some(({ replica, journal }) => {
+      const last = replica.last();
+      return replica.role() === "primary" && (!journal.isReady || journal.safeThrough(last) < last);
+    });
+  }
+
   /** Call it after the replicas have got a new control state. */
   follow(state: ControlState, before: ControlState, now: Instant): void {
     if (state.shards !== before.shards) this.recoveries.follow(state, now);
     if (this.recoveries.isBusy) this.#tendSoon();
+    if (state.namespaces === before.namespaces) return;
+    for (const { journal } of this.#options.copies.values()) {
+      journal.changeMode(state.settings.journal);
+    }
   }
 
   /** Calls back once the closed segments are synced, or cannot be. */
@@ -107,6 +146,7 @@ export class Journals {
     this.#isStopped = true;
     this.#timer?.cancel();
     this.#cancelLoad();
+    this.#disposal.stop();
     this.recoveries.stop();
   }
 
@@ -129,9 +169,13 @@ export class Journals {
     const { clock, timers, state } = this.#options;
     const catalog = this.#catalog;
     this.recoveries.tend(clock.now());
-    if (catalog.isLoaded) catalog.collect((slots) => this.#neededOf(slots, state()));
-    const failed = [...this.#options.copies.values()].filter(({ journal }) => journal.hasFailed);
-    if (failed.length === 0 && !this.recoveries.isBusy && !catalog.hasClosed) return;
+    if (catalog.isLoaded) {
+      const obsolete = catalog.obsolete((slots) => this.#neededOf(slots, state()));
+      this.#disposal.dispose(obsolete, state().shards);
+    }
+    this.#followSpace();
+    const isTroubled = this.problem !== undefined || this.#space.isCompacting;
+    if (!isTroubled && !this.recoveries.isBusy && !catalog.hasClosed) return;
     this.#timer ??= timers.after(tendMs, () => {
       this.#timer = undefined;
       this.#handOverFailed();
@@ -139,9 +183,19 @@ export class Journals {
     });
   }
 
+  #followSpace(): void {
+    this.#space.review();
+    for (const { journal, row } of this.#options.copies.values()) {
+      journal.followSpace();
+      if (journal.isShortOfSpace) row.withdraw();
+    }
+  }
+
   #handOverFailed(): void {
     for (const { shard, record, replica, journal } of this.#options.copies.values()) {
-      if (journal.isReady || !journal.hasFailed || !replica.isPrimary()) continue;
+      const isStuck = journal.isShortOfSpace && !this.#space.isCompacting;
+      const isUnfit = isStuck || (journal.hasFailed && !journal.isReady);
+      if (!isUnfit || !replica.isPrimary()) continue;
       if (record === undefined || record.inSync.length < 2 || record.pendingOp) continue;
       const reason = `${this.#options.self.node} cannot write its journal`;
       // ⚑ failed-primary-hands-over

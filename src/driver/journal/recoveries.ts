@@ -6,6 +6,7 @@ import { after, type Instant, longAgo } from "../../base/time.js";
 import type { Command, OfferItem } from "../../control/commands/command.js";
 import type { ControlState } from "../../control/state/control-state.js";
 import { durableNamespaces } from "../../control/state/durable-namespaces.js";
+import { checkedRecoverySince } from "../../control/state/recovery-gaps.js";
 import { sourceOf } from "../../control/state/recovery-source.js";
 import type { Epoch, Sequence, ShardId, ShardTime } from "../../model/ids.js";
 import { noSequence } from "../../model/sequence.js";
@@ -45,6 +46,7 @@ type Attempt = {
   readonly seenAt: Instant;
   /** `failed` = the journal cannot be read, or does not fit into memory. */
   phase: "new" | "surveying" | "surveyed" | "replaying" | "replayed" | "failed";
+  failure?: string;
   survey?: Survey | undefined;
   replay?: Replay | undefined;
   replayed?: readonly Replayed[];
@@ -58,6 +60,8 @@ type Attempt = {
 const repeatMs = 500;
 /** Milliseconds until a failed attempt starts over: at first, and at most. */
 const retryMs = { first: 5000, most: 300_000 };
+/** Milliseconds for which an exact offer waits for those of the other members. */
+const comparisonMs = 30_000;
 /** Shards whose files are read at the same time. */
 const tasksMax = 4;
 
@@ -160,15 +164,22 @@ export class Recoveries {
     const { since, phase, survey, seenAt } = attempt;
     const isFailed = phase === "failed";
     if (recovery === undefined || (survey === undefined && !isFailed)) return undefined;
-    const { recoveryTimeoutMs } = this.#parts.state().settings;
+    const { settings, clusterVersion } = this.#parts.state();
+    const { recoveryTimeoutMs } = settings;
     // ⚑ recovery-waits-for-timeout
     const isOverdue = recoveryTimeoutMs > 0 && now >= after(seenAt, recoveryTimeoutMs);
     const known = recovery.offers.find(({ by }) => sameMember(by, this.#parts.self));
-    if (known?.isFailed === isFailed && (recovery.isOverdue || !isOverdue)) return undefined;
+    const isChecked = clusterVersion >= checkedRecoverySince;
+    const isComparisonOver = (isChecked && now >= after(seenAt, comparisonMs)) || undefined;
+    const problem = isChecked ? problemOf(attempt) : undefined;
+    const isLater =
+      (isOverdue && !recovery.isOverdue) || (isComparisonOver && !recovery.isComparisonOver);
+    if (known?.isFailed === isFailed && known.problem === problem && !isLater) return undefined;
     const { pieces = [], isWhole = false, lacking = [], isIntact = false } = survey ?? {};
     const lasts = pieces.map(({ last }) => last);
     const last = lasts.length === 0 ? noSequence : (Math.min(...lasts) as Sequence);
-    return { shard: id, since, last, isWhole, lacking, isIntact, isFailed, isOverdue };
+    const contents = { last, isWhole, lacking, isIntact, isFailed, problem };
+    return { shard: id, since, isOverdue, isComparisonOver, ...contents };
   }
 
   #start(attempt: Attempt, phase: Attempt["phase"], work: Task<void>): void {
@@ -189,6 +200,7 @@ export class Recoveries {
       const pauseMs = Math.min(retryMs.most, 2 * (attempt.retry?.pauseMs ?? retryMs.first / 2));
       attempt.retry = { at: after(this.#parts.clock.now(), pauseMs), pauseMs };
       const reason = error instanceof Error ? error.message : String(error);
+      attempt.failure = reason;
       this.#parts.logger.error("cannot recover durable data from the journal", {
         reason,
         retryInMs: pauseMs,
@@ -206,9 +218,8 @@ export class Recoveries {
       return recovery?.namespaces.includes(id);
     });
     attempt.survey = yield* survey(catalog, { slots, namespaces, incarnation: self.incarnation });
-    for (const [file, { isDamaged, bytes }] of attempt.survey.scans) {
-      if (isDamaged) logger.error("journal segment is damaged", { file, validBytes: bytes });
-    }
+    const { damage } = attempt.survey;
+    if (damage !== undefined) logger.error("journal segment is damaged", { reason: damage });
     attempt.phase = "surveyed";
   }
 
@@ -225,6 +236,12 @@ export class Recoveries {
     attempt.phase = "replayed";
     logger.info("journal replayed", { shard: id, tookMs: Math.round(clock.now() - began) });
   }
+}
+
+function problemOf({ phase, failure, survey }: Attempt): string | undefined {
+  if (phase === "failed") return failure;
+  if (survey?.damage === undefined || survey.pieces.length > 0) return survey?.damage;
+  return `${survey.damage}, inside its snapshot, so no part of it can be restored in place`;
 }
 
 function discard({ cancel, replay }: Attempt): void {

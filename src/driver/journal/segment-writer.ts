@@ -36,7 +36,7 @@ export class SegmentWriter {
     this.#catalog = catalog;
     this.#position = position;
     this.header = header;
-    this.segment = catalog.create(header);
+    this.segment = catalog.create(header, position().last);
   }
 
   get hasBase(): boolean {

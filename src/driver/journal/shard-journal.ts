@@ -15,6 +15,7 @@ import type { Timer, Timers } from "../../ports/timers.js";
 import type { CopyJournal, JournaledCopy } from "../../replication/copy-journal.js";
 import type { StreamRecord } from "../../replication/message.js";
 import type { Catalog, Segment } from "./catalog.js";
+import type { DiskSpace } from "./disk-space.js";
 import type { Position, SegmentHeader } from "./segment-format.js";
 import { SegmentWriter } from "./segment-writer.js";
 
@@ -37,16 +38,20 @@ export type JournalPace = {
 /** What the journals of one process share. */
 export type JournalSurroundings = {
   readonly catalog: Catalog;
+  readonly space: Pick<DiskSpace, "isLow" | "isCompacting" | "review" | "admit">;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly writer: Pick<SegmentHeader, "storeId" | "incarnation">;
   readonly pace: JournalPace;
+  /** Whether one of these namespaces would be emptied if a power cut took any of its writes. */
+  readonly needsSyncs: (namespaces: readonly NamespaceId[]) => boolean;
   /** Segments may have become obsolete. */
   readonly onClosed: () => void;
   readonly onError: (error: StoreError) => void;
 };
 
 const none = Number.POSITIVE_INFINITY as Sequence;
+const diskFull = "the disk is nearly full";
 /** The sync interval of `journal=written`. */
 const syncMs = 1000;
 /** How often a large segment is compared with its live data, which may shrink without writes. */
@@ -64,6 +69,10 @@ export class ShardJournal implements CopyJournal {
   /** True during the call of `onChange` that reports the first of a series of failures. */
   hasJustFailed = false;
   isClosed = false;
+  /** Whether the disk is so full that the replica's durable namespaces must not grow. */
+  isShortOfSpace = false;
+  /** Whether items that have just become durable are not on disk yet. */
+  isEnabling = false;
   readonly #parts: JournalSurroundings;
   readonly #onChange: () => void;
   #attached: JournaledCopy | undefined;
@@ -75,6 +84,8 @@ export class ShardJournal implements CopyJournal {
   #predecessors: Segment[] = [];
   /** The size limit of the open segment when it began. */
   #firstLimit = 0;
+  /** The size of the last closed segment with a base; those of earlier processes are unknown. */
+  #replacedBytes = Number.POSITIVE_INFINITY;
   #shrinkTimer: Timer | undefined;
   /** Whether acknowledgements wait for syncs. */
   #isStrict = false;
@@ -133,6 +144,7 @@ export class ShardJournal implements CopyJournal {
     const { record } = entry;
     const isBoundary = record.kind === "epoch" || record.kind === "durable";
     if (isBoundary) this.#review();
+    if (record.kind === "durable") this.isEnabling = !this.isReady && record.namespaces.length > 0;
     const writer = this.#writer;
     if (writer === undefined) {
       this.#inheritance = undefined;
@@ -156,7 +168,43 @@ export class ShardJournal implements CopyJournal {
     if (writer === undefined) this.#review();
     else if (this.#buffered !== none && this.#attempt(() => this.#writeBuffered(writer))) {
       if (writer.segment.bytes >= this.#reviewAtBytes) this.#compactIfLarge(writer);
+      this.#parts.space.review();
     }
+  }
+
+  /** Call it when the disk has become nearly full, regularly while it is, and when that is over. */
+  followSpace(): void {
+    const { store } = this.#copy();
+    const writer = this.#writer;
+    const isShort = this.#parts.space.isLow && (this.#wantedMode() ?? "off") !== "off";
+    if (isShort !== this.isShortOfSpace) {
+      this.isShortOfSpace = isShort;
+      // ⚑ full-disk-stops-growth
+      store.setDiskFull(isShort);
+      this.#onChange();
+    }
+    if (!isShort || writer === undefined) return;
+    if (writer.segment.hasSyncedBase) this.#compactIfLarge(writer);
+    if (this.#mustSpareDisk() && !this.#parts.space.isCompacting) this.#fail({ message: diskFull });
+  }
+
+  liveBytes(): number {
+    const { store } = this.#copy();
+    const stats = store.durable.length === 0 ? [] : store.stats();
+    const durable = stats.filter(({ namespace }) => store.durable.includes(namespace));
+    return durable.reduce((sum, { bytes }) => sum + bytes, 0);
+  }
+
+  /** Whether a new base would replace much larger files. */
+  #wouldShrink(): boolean {
+    return this.#replacedBytes > this.liveBytes() + this.#parts.pace.slackBytes;
+  }
+
+  /** A backup cannot refuse growth, so it leaves the in-sync set before it uses up the reserve. */
+  #mustSpareDisk(): boolean {
+    const { space, writer } = this.#parts;
+    const primary = this.#shard?.primary;
+    return space.isLow && primary !== undefined && primary.incarnation !== writer.incarnation;
   }
 
   /** With `journal=off`, the data would be gone from memory, so it is written now, all at once. */
@@ -223,7 +271,10 @@ export class ShardJournal implements CopyJournal {
     // ⚑ journal-follows-valid-data
     const isValid = complete && lineage[0]?.epoch === (this.#shard?.coldEpoch ?? -1);
     if (!isValid || this.isClosed) return undefined;
-    return store.durable.length === 0 ? "off" : this.#mode;
+    if (store.durable.length === 0) return "off";
+    // ⚑ on-loss-empty-syncs
+    if (this.#mode === "written" && this.#parts.needsSyncs(store.durable)) return "synced";
+    return this.#mode;
   }
 
   /** Starts a new segment if the open one does not match the mode and the namespaces. */
@@ -255,7 +306,7 @@ export class ShardJournal implements CopyJournal {
       const writer = this.#openSegment(mode, from);
       writer.begin(mode === "off" ? undefined : store);
       this.#wrote(this.#copy().last);
-      if (mode !== "off") this.#continueBase(writer);
+      if (mode !== "off") this.#beginBase(writer);
     });
     this.#parts.timers.soon(this.#onChange);
   }
@@ -299,6 +350,7 @@ export class ShardJournal implements CopyJournal {
     this.#unsynced = Math.min(this.#unsynced, this.#syncing) as Sequence;
     this.#syncing = none;
     catalog.close(writer.segment);
+    if (writer.segment.hasSyncedBase) this.#replacedBytes = writer.segment.bytes;
     if (writer.header.needsBase && !writer.hasBase) catalog.remove(writer.segment);
     else this.#predecessors.push(writer.segment);
     onClosed();
@@ -317,6 +369,16 @@ export class ShardJournal implements CopyJournal {
     // ⚑ synced-ack-awaits-sync
     if (this.#isStrict && previous < this.#unsynced) this.#unsynced = previous;
     this.#scheduleSync();
+  }
+
+  /** @throws {Error} if the segment is useless without a base, and no room is in sight */
+  #beginBase(writer: SegmentWriter): void {
+    const { space, timers } = this.#parts;
+    if (this.#writer !== writer) return;
+    if (this.hasFailed && this.#mustSpareDisk() && !this.#wouldShrink()) throw new Error(diskFull);
+    if (space.admit(writer, this.liveBytes())) this.#continueBase(writer);
+    else if (writer.header.needsBase && !space.isCompacting) throw new Error(diskFull);
+    else timers.after(retryMs.first, () => this.#attempt(() => this.#beginBase(writer)));
   }
 
   #continueBase(writer: SegmentWriter): void {
@@ -356,7 +418,8 @@ export class ShardJournal implements CopyJournal {
       return;
     }
     const isWorthwhile = segment.bytes - baseBytes >= slackBytes || 2 * limit < this.#firstLimit;
-    if (isWorthwhile && segment.bytes > limit) this.#rotate(header.mode);
+    const bytesMax = this.isShortOfSpace ? this.liveBytes() + slackBytes : limit;
+    if (isWorthwhile && segment.bytes > bytesMax) this.#rotate(header.mode);
     else this.#watchSize(writer);
   }
 
@@ -413,6 +476,7 @@ export class ShardJournal implements CopyJournal {
     if (!this.#isStrict) this.#unsynced = none;
     if (this.isReady) {
       this.hasFailed = false;
+      this.isEnabling = false;
       this.#retryMs = retryMs.first;
     }
     if (header.mode === "off") {
@@ -421,7 +485,7 @@ export class ShardJournal implements CopyJournal {
     }
     this.#scheduleSync();
     if (isNewBase && header.mode !== "off") this.#watchSize(writer);
-    if (isNewBase) this.#parts.onClosed();
+    if (isNewBase || this.#parts.space.isLow) this.#parts.onClosed();
     if (isAwaited) this.#onChange();
   }
 

@@ -19,7 +19,8 @@ export type Scan = {
   baseEndAt: number;
   position: Position | undefined;
   isEnded: boolean;
-  isDamaged: boolean;
+  /** `torn` = invalid bytes that a power cut explains, since they were never synced. */
+  damage: "corrupt" | "truncated" | "torn" | undefined;
 };
 
 /** The state of some slots, as far as a segment is valid. */
@@ -38,6 +39,8 @@ export type Survey = {
   readonly lacking: readonly NamespaceId[];
   /** Whether they have everything that this node acknowledged in the other namespaces. */
   readonly isIntact: boolean;
+  /** The file and offset at which a segment that it needs is corrupt or truncated. */
+  readonly damage: string | undefined;
   /** By file, for the pieces and the segments that they continue. */
   readonly scans: ReadonlyMap<number, Scan>;
 };
@@ -70,7 +73,7 @@ export function* survey(catalog: Catalog, question: SurveyQuestion): Task<Survey
       const verdict = yield* scanner.judge(segment.file, slots);
       const scan = scanner.scans.get(segment.file);
       // ⚑ damage-is-never-exact
-      if (verdict === "broken" || scan?.isDamaged === true) isIntact = false;
+      if (verdict === "broken" || scan?.damage !== undefined) isIntact = false;
       if (verdict !== "usable" || scan?.position === undefined) continue;
       const error = yield* syncOf(catalog, segment);
       isIntact &&= error === undefined && hasKeptItsTail(scan, catalog, question);
@@ -91,6 +94,7 @@ export function* survey(catalog: Catalog, question: SurveyQuestion): Task<Survey
     isWhole: hasAllSlots && lacking.size === 0,
     lacking: [...lacking],
     isIntact: isIntact && hasAllSlots,
+    damage: isIntact ? undefined : scanner.damage,
     scans: scanner.scans,
   };
 }
@@ -111,7 +115,9 @@ function hasKeptItsTail(
   return header.mode === "synced" || isEnded || header.bootId === files.bootId;
 }
 
-class Scanner {
+export class Scanner {
+  /** The first damage that was found. */
+  damage: string | undefined;
   readonly scans = new Map<number, Scan>();
   readonly #catalog: Catalog;
 
@@ -121,13 +127,14 @@ class Scanner {
 
   /** Whether a segment yields the items of these slots. @param bytes default: all valid ones */
   *judge(file: number, slots: SlotRange, bytes?: number): Task<Verdict> {
-    const scan = yield* this.#scan(file);
+    const scan = yield* this.scan(file);
     if (scan === undefined) return "broken";
     const { header } = scan;
     // ⚑ parent-must-be-complete
     if (bytes !== undefined && scan.bytes < bytes) {
       // After a power cut, a segment may exist although the end of its parent was never synced.
-      const isCut = !scan.isDamaged && header.bootId !== this.#catalog.files.bootId;
+      const isCut = scan.damage === undefined && header.bootId !== this.#catalog.files.bootId;
+      if (!isCut && scan.damage === undefined) this.#noteDamage(file, "truncated", scan.bytes);
       return isCut ? "unfinished" : "broken";
     }
     const end = bytes ?? scan.bytes;
@@ -144,8 +151,12 @@ class Scanner {
     return "usable";
   }
 
-  *#scan(file: number): Task<Scan | undefined> {
-    const header = this.#catalog.get(file)?.header;
+  /** undefined = the file or its header is missing. @throws {Error} when it cannot be read */
+  *scan(file: number): Task<Scan | undefined> {
+    const { files } = this.#catalog;
+    const segment = this.#catalog.get(file);
+    const header = segment?.header;
+    if (segment !== undefined && header === undefined) this.#noteDamage(file, "unreadable", 0);
     if (header === undefined || this.scans.has(file)) return this.scans.get(file);
     const offsets = { bytes: 0, tablesAt: missing, baseEndAt: missing };
     const scan: Scan = {
@@ -153,10 +164,10 @@ class Scanner {
       ...offsets,
       position: undefined,
       isEnded: false,
-      isDamaged: false,
+      damage: undefined,
     };
     const isSound = yield* readSegment({
-      files: this.#catalog.files,
+      files,
       file,
       take: ({ kind, last, time, wall }, end) => {
         scan.bytes = end;
@@ -167,8 +178,20 @@ class Scanner {
         return undefined;
       },
     });
-    scan.isDamaged = !isSound;
+    const synced = yield* resultOf<number>((done) => files.syncedBytes(file, done));
+    // ⚑ synced-bytes-reveal-truncation
+    if (isSound && scan.bytes < synced) scan.damage = "truncated";
+    if (!isSound) {
+      // With `synced`, the bytes may have been acknowledged although the recorded length lags.
+      const mayBeTorn = header.mode === "written" && header.bootId !== files.bootId;
+      scan.damage = mayBeTorn && synced > 0 && scan.bytes >= synced ? "torn" : "corrupt";
+    }
+    if (scan.damage && scan.damage !== "torn") this.#noteDamage(file, scan.damage, scan.bytes);
     this.scans.set(file, scan);
     return scan;
+  }
+
+  #noteDamage(file: number, how: string, offset: number): void {
+    this.damage ??= `journal file ${this.#catalog.files.pathOf(file)} is ${how} at byte ${offset}`;
   }
 }

@@ -23,9 +23,10 @@ export class DurableGate {
     this.#parts = { store, journal, state };
   }
 
-  /** Whether no request has an {@link obstacle}. */
+  /** Whether no request has an {@link obstacle}, or needs the check for a full disk. */
   isOpen(shard: Shard | undefined): boolean {
-    return shard?.recovery === undefined && this.#parts.journal.isReady;
+    const { isReady, isShortOfSpace } = this.#parts.journal;
+    return shard?.recovery === undefined && isReady && !isShortOfSpace;
   }
 
   isClosed(namespace: string, { recovery, slots }: Shard): boolean {

@@ -442,7 +442,9 @@ export class ShardTable {
     for (const driver of this.#drivers.values()) {
       if (driver.replica.role() !== "primary") continue;
       const epoch = driver.replica.epoch();
-      reports.push({ shard: driver.shard, epoch, namespacesVersion: driver.configsLoggedTo });
+      // ⚑ durable-is-effective-on-disk
+      const namespacesVersion = driver.journal.isEnabling ? 0 : driver.configsLoggedTo;
+      reports.push({ shard: driver.shard, epoch, namespacesVersion });
       const release = driver.replica.released();
       if (release !== undefined) released.push({ ...release, time: driver.replica.shardTime(now) });
     }

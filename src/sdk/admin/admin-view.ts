@@ -3,6 +3,7 @@
 
 import type { cache } from "../../gen/messages.js";
 import { CacheError } from "../../model/cache-error.js";
+import type { DiskStatus } from "../../model/disk-health.js";
 import type { NamespaceConfig } from "../../model/namespace-config.js";
 import { configFromMessage } from "../../model/namespace-schema.js";
 import type { NodeState } from "../../model/shard-map.js";
@@ -91,7 +92,12 @@ export type ClusterStatus = VersionView & {
     readonly awaited: readonly string[];
     /** Whether only locks are unavailable, until those lost with the shard have expired. */
     readonly locksOnly: boolean;
+    /** Where journals are corrupt or truncated, and why others cannot be read or replayed. */
+    readonly damage?: readonly string[];
+    readonly failures?: readonly string[];
   }[];
+  /** The nodes whose disks need attention. */
+  readonly disks?: readonly DiskStatus[];
   /** Requests rejected in the last hour that Redis might have accepted, by reason. */
   readonly redisRejections?: Readonly<Record<string, number>>;
   /** The ids of the Raft voters. Older nodes report none. */
@@ -180,6 +186,8 @@ export type LossView = {
    * `lossy`: recent writes may be missing, and deleted items may be back.
    */
   readonly durable?: "closed" | "exact" | "lossy" | "lost";
+  /** Set if an `exact` journal could not be checked against those of all in-sync replicas. */
+  readonly unconfirmed?: true;
   /** The leader's Unix time of the failover in milliseconds; null if no longer in the history. */
   readonly time: number | null;
 };
@@ -274,11 +282,21 @@ export function clusterStatusOf(reply: cache.v1.GetStatusResponse): ClusterStatu
     },
     answeredBy: reply.answeredBy,
     lostVotes: reply.lostVotes,
-    recovering: reply.recovering.map(({ name, shards, awaited, locksOnly }) => ({
+    recovering: reply.recovering.map(({ name, shards, awaited, locksOnly, damage, failures }) => ({
       name: name ?? "",
       shards: shards ?? [],
       awaited: awaited ?? [],
       locksOnly: locksOnly ?? false,
+      ...(damage?.length ? { damage } : {}),
+      ...(failures?.length ? { failures } : {}),
+    })),
+    disks: reply.disks.map(({ node, problem, setAside }) => ({
+      node: node ?? "",
+      problem: problem ?? "",
+      setAside: (setAside ?? []).map(({ path, bytes }) => ({
+        path: path ?? "",
+        bytes: bytes ?? 0,
+      })),
     })),
     itemBytes: reply.itemBytes ?? null,
     delays: reply.delays.map((one) => ({
@@ -337,6 +355,7 @@ export function lossViewOf(loss: cache.v1.Loss.$Properties): LossView {
     clean: loss.clean ?? false,
     lostCount: loss.lostCount ?? "unknown",
     isEmptied: !loss.clean && !loss.keptThrough && !loss.staleNamespaces?.length,
+    ...(loss.unconfirmed ? { unconfirmed: true as const } : {}),
     ...(loss.durable ? { durable: loss.durable as NonNullable<LossView["durable"]> } : {}),
     ...(loss.staleNamespaces?.length ? { staleNamespaces: loss.staleNamespaces } : {}),
     time: loss.time ?? null,

@@ -1,7 +1,7 @@
 // `holdfast --join HOST:PORT`: asks any node for the cluster's voters. They are saved in the data
 // directory, so that the node can start again even if that node is gone.
 
-import { existsSync, renameSync, writeFileSync } from "node:fs";
+import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type ChannelCredentials, credentials } from "@grpc/grpc-js";
 import type { cache } from "../../gen/messages.js";
@@ -11,6 +11,7 @@ import { isNodeId, storeId } from "../../model/ids.js";
 import { demandUnlocked } from "../../platform/level-log-store.js";
 import { makeDirectory } from "../../platform/make-directory.js";
 import { credentialsFor } from "../../platform/peer/peer-credentials.js";
+import { renameDurably } from "../../platform/sync-path.js";
 import { TlsListener } from "../../platform/tls-listener.js";
 import { readJsonFile } from "../config/config-file.js";
 import type { ConfiguredVoter } from "../config/configured-voters.js";
@@ -73,8 +74,10 @@ export async function joined(
     const search = await clusterAmong(addresses, ways, isKnown ? undefined : id);
     if (search.kind === "cluster") {
       makeDirectory(data);
-      writeFileSync(`${file}.new`, `${JSON.stringify(search.voters, undefined, 2)}\n`);
-      renameSync(`${file}.new`, file);
+      writeFileSync(`${file}.new`, `${JSON.stringify(search.voters, undefined, 2)}\n`, {
+        flush: true,
+      });
+      renameDurably(`${file}.new`, file);
       return { ...config, join: addresses.join(","), voters: search.voters, founders: [] };
     }
     const { kind, what } = search;

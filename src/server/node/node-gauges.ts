@@ -75,6 +75,11 @@ export async function measureNode(
   metrics.gauge("holdfast_items_bytes", node.options.engine.bytesUsed());
   metrics.gauge("holdfast_items_held_bytes", node.options.engine.bytesHeld());
   metrics.gauge("holdfast_memory_bytes", node.options.memoryBytes);
+  const { unsyncedMs, problem, journalFiles } = node.disk;
+  const setAside = journalFiles.listSetAside().reduce((sum, { bytes }) => sum + bytes, 0);
+  metrics.gauge("holdfast_disk_unsynced_seconds", unsyncedMs / 1000);
+  metrics.gauge("holdfast_disk_healthy", problem === undefined ? 1 : 0);
+  metrics.gauge("holdfast_journal_set_aside_bytes", setAside);
   const hot = node.hotKeys.list;
   metrics.gauge("holdfast_hot_keys", hot.length);
   metrics.gauge(

@@ -3,14 +3,17 @@
 import type { NodeDriver } from "../../driver/node.js";
 import { type HealthFacts, healthOf } from "../../model/cluster-health.js";
 import { healthFacts } from "../../service/admin/health-facts.js";
+import type { StartUp } from "./start-up.js";
 
 /** Why clients should not use this node now; undefined = they may. */
-export function notReady(node: NodeDriver): string | undefined {
+export function notReady(node: NodeDriver, startUp: StartUp): string | undefined {
   if (node.leaving) return "leaving";
   if (node.waitsFor !== undefined) return `no cluster yet: waiting for ${node.waitsFor}`;
   if (node.member === undefined) return "not registered yet";
   if (node.leader === undefined) return "no Raft leader";
-  return node.holdsLease() ? undefined : "no lease";
+  if (node.holdsLease()) return startUp.notReady;
+  const { problem } = node.disk;
+  return problem === undefined ? "no lease" : `no lease; the node ${problem}`;
 }
 
 /**
@@ -30,5 +33,6 @@ export function unhealthy(node: NodeDriver, isLate: boolean): string | undefined
 export function factsIn(node: NodeDriver): HealthFacts {
   const { state, leader, lostVotes } = node;
   const voters = node.raftStatus().membership.voters.map(({ id }) => id);
-  return healthFacts({ state, leader, voters, lostVotes });
+  const disks = [{ node: node.self, problem: node.disk.problem ?? "", setAside: [] }];
+  return { ...healthFacts({ state, leader, voters, lostVotes }), disks };
 }

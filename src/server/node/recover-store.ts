@@ -5,11 +5,12 @@
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { storedInBackup } from "../../driver/raft/cluster-backup.js";
 import { recoverCluster } from "../../driver/raft/recover-cluster.js";
-import type { NodeId } from "../../model/ids.js";
+import type { NodeId, StoreId } from "../../model/ids.js";
 import { formatStore, openLogStore } from "../../platform/level-log-store.js";
 import { randomIdentity } from "../../platform/random-identity.js";
 import type { StoredLog } from "../../ports/log-store.js";
 import { UsageError } from "../config/flags.js";
+import { adoptJournal } from "./adopt-journal.js";
 
 /** The result, printed as one line of JSON. */
 export type RecoveredStore = {
@@ -20,6 +21,8 @@ export type RecoveredStore = {
   readonly namespaces: readonly string[];
   /** Nodes of the lost cluster. Each must come back with an empty data directory. */
   readonly nodes: readonly string[];
+  /** The journal files that were copied, from which durable namespaces recover. */
+  readonly journalFiles: number;
 };
 
 /**
@@ -38,7 +41,12 @@ export async function recoverStore(from: string, to: string, id: NodeId): Promis
   const opened = await openLogStore(to);
   try {
     const next = { self: { id, storeId }, unique: randomIdentity.unique(), at: Date.now() };
-    const { batch, state } = recoverCluster(lost, next);
+    const { batch, state } = recoverCluster(lost.stored, next);
+    // First, so that an interrupted run leaves no cluster that would start without its data.
+    const journalFiles =
+      lost.storeId === undefined
+        ? 0
+        : await adoptJournal({ data: from, storeId: lost.storeId }, { data: to, storeId });
     await new Promise<void>((resolve, reject) => {
       opened.store.write(batch, (error) => (error ? reject(new Error(error.message)) : resolve()));
     });
@@ -48,15 +56,17 @@ export async function recoverStore(from: string, to: string, id: NodeId): Promis
       shards: state.shards.length,
       namespaces: [...state.namespaces.keys()],
       nodes: [...state.nodes.keys()],
+      journalFiles,
     };
   } finally {
     await opened.close();
   }
 }
 
-async function storedAt(from: string): Promise<StoredLog> {
-  if (statSync(from).isFile()) return storedInBackup(new Uint8Array(readFileSync(from)));
+async function storedAt(from: string): Promise<{ stored: StoredLog; storeId?: StoreId }> {
+  if (statSync(from).isFile())
+    return { stored: storedInBackup(new Uint8Array(readFileSync(from))) };
   const old = await openLogStore(from);
   await old.close();
-  return old.stored;
+  return old;
 }

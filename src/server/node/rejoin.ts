@@ -4,9 +4,13 @@
 import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { demandUnlocked } from "../../platform/level-log-store.js";
+import { syncPathNow } from "../../platform/sync-path.js";
 
 const markName = "removed";
-/** Everything that a node writes. Other processes of its machine have folders beside these. */
+/**
+ * Everything that a node writes but its journal, which the new node sets aside. Other processes of
+ * its machine have folders beside these.
+ */
 const ownNames = ["raft", "store-id", "durable-mark", "copies", "cluster.json"];
 
 /** Notes that the cluster has removed the node of this data directory. */
@@ -28,6 +32,7 @@ export async function discardIfRemoved(directory: string): Promise<boolean> {
   await demandUnlocked(directory);
   for (const name of [...ownNames, markName]) {
     rmSync(join(directory, name), { recursive: true, force: true });
+    syncPathNow(directory);
   }
   return true;
 }

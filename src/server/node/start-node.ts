@@ -57,6 +57,7 @@ import { openRedisListeners } from "./open-redis-listeners.js";
 import { Outside } from "./outside.js";
 import { notReady, unhealthy } from "./readiness.js";
 import { RequestGauges } from "./request-gauges.js";
+import { StartUp } from "./start-up.js";
 
 export type RunningNode = {
   readonly node: NodeDriver;
@@ -147,7 +148,8 @@ async function compose(
   const { shards: cache, origins, backend, meter, data } = services;
   const guard = guardOf(tls, node, { logger, metrics });
   const bounds = new RateLimiters(config.rates, systemClock);
-  const redis = redisListener(config, services, { node, guard, bounds, tls, logger });
+  const startUp = new StartUp(node);
+  const redis = redisListener(config, services, { node, startUp, guard, bounds, tls, logger });
   steps.subscribers = (audience) => redis.services.pubsub.subscribers(audience);
   const inspector = new ItemInspector({ ...services, data: redis.services.data });
   const rejections = () => redis.rejections();
@@ -168,12 +170,14 @@ async function compose(
   const { links } = services.data.invalidations.subscriptions;
   const measured = { cache, flushes: origins.flushes, links, admin: backend.admin, ...counted };
   const commands = restApiOf(node, grpc, { redis, guard, bounds });
-  const http = httpServer(node, { ...measured, guard, console: shown, commands });
+  const http = httpServer(node, { ...measured, guard, console: shown, commands, startUp });
   await grpc.listen(config.listen, tls?.doors);
   if (config.http !== "")
     await http.listen(config.http, tls && ((hear) => tls.doors.secured(hear)));
   const endRetries = await openRedisListeners(redis, config, logger);
-  node.onTick(() => grpc.health.set(notReady(node) === undefined ? "SERVING" : "NOT_SERVING"));
+  node.onTick(() =>
+    grpc.health.set(notReady(node, startUp) === undefined ? "SERVING" : "NOT_SERVING"),
+  );
   node.start();
   const unwatch = watchDescriptors(logger);
   const endPatience = adaptLeases(node, backend.admin, systemClock);
@@ -269,9 +273,11 @@ function httpServer(
     commands,
     byNamespace,
     transport,
+    startUp,
     admin,
   }: {
     readonly admin: { readonly delays: DelayMeter };
+    readonly startUp: StartUp;
     readonly transport: Pick<TcpPeerTransport, "measure">;
     readonly commands: RestApi;
     readonly byNamespace: boolean;
@@ -288,6 +294,8 @@ function httpServer(
   const requests = new RequestGauges(meter, byNamespace);
   metrics.addDurations("holdfast_request_seconds", () => requests.durations());
   metrics.addDurations("holdfast_raft_sync_seconds", () => [{ labels: {}, latencies: syncs }]);
+  const journalSyncs = [{ labels: {}, latencies: node.disk.journalSyncs }];
+  metrics.addDurations("holdfast_journal_sync_seconds", () => journalSyncs);
   const cluster = new ClusterGauges(node, admin.delays);
   const outside = new Outside(node);
   metrics.gauge("holdfast_build_info", 1, { version: releaseVersion(), node: node.self });
@@ -295,7 +303,7 @@ function httpServer(
     guard,
     console,
     commands,
-    notReady: () => notReady(node),
+    notReady: () => notReady(node, startUp),
     unhealthy: (isLate) => unhealthy(node, isLate),
     metricsType: metrics.contentType,
     isOutside: () => outside.isSure,
@@ -315,9 +323,11 @@ function redisListener(
   config: NodeConfig,
   { batched, data, slots, backend, cacheFor, fastPathFor }: NodeServices<messages.v1.OriginWorker>,
   {
+    startUp,
     tls,
     ...parts
   }: Pick<RedisListenerOptions, "bounds" | "guard" | "logger" | "node"> & {
+    readonly startUp: StartUp;
     readonly tls: Awaited<ReturnType<typeof openTls>>;
   },
 ): RedisListener {
@@ -334,7 +344,7 @@ function redisListener(
     clock: systemClock,
     version: releaseVersion(),
     advertised: config.redis === "" ? "" : advertisedListener(config.redis, config.advertise),
-    isReady: () => notReady(parts.node) === undefined,
+    isReady: () => !startUp.isLoading,
   });
 }
 

@@ -122,8 +122,10 @@ export class AdminService {
   ownReport(): NodeReport {
     const { role, term, leader } = this.#node.raftStatus();
     const bytesUsed = this.#node.options.engine.bytesUsed();
+    const { problem, journalFiles } = this.#node.disk;
     return {
       pid: this.#pid,
+      disk: { problem, setAside: journalFiles.listSetAside() },
       role,
       term,
       leader,

@@ -63,6 +63,13 @@ export function healthFacts(sources: HealthSources): HealthFacts {
     },
     leftOut: leftOutOf(settings),
     recovering: recoveringNamespaces(state),
+    disks: [...(asked?.reports ?? [])]
+      .map(([node, { disk }]) => ({
+        node,
+        problem: disk?.problem ?? "",
+        setAside: disk?.setAside ?? [],
+      }))
+      .filter(({ problem, setAside }) => problem !== "" || setAside.length > 0),
     members: members.map(({ id }) => id),
     silent: members.filter(({ id }) => !answers(id)).map(({ id }) => id),
     locations: members,

@@ -9,6 +9,7 @@ import {
   optional,
   since,
   struct,
+  text,
   type ValueOf,
   word,
 } from "../../base/shape.js";
@@ -25,6 +26,11 @@ const delays = struct({
   isShedding: flag,
 });
 
+const disk = struct({
+  problem: optional(text()),
+  setAside: list(struct({ path: text(), bytes: counter() })),
+});
+
 const report = struct({
   pid: counter(),
   role: word<Role>(["follower", "preCandidate", "candidate", "leader", "learner"]),
@@ -34,6 +40,7 @@ const report = struct({
   /** Shards that the node serves as primary with a valid lease. */
   serving: list(counter<ShardId>()),
   delays: lackable(since(fullReportsSince, optional(delays), undefined), undefined),
+  disk: lackable(since(fullReportsSince, optional(disk), undefined), undefined),
 });
 export type NodeReport = ValueOf<typeof report>;
 

@@ -116,7 +116,19 @@ async function crashAndDamage(
   await Promise.all(nodes.map((one) => one.kill()));
   const whom = `${node.id}: ${damage(node.dataDirectory)}; ${late.id} boots last`;
   if (nodes.length > 1) await bootAllBut(context, late);
+  else await bootAndAcceptDamage(context, node);
   return { ...restartOfAll, outcome: installed(whom, nodes) };
+}
+
+/** Without a replica, the queue stays closed until an operator follows the advice of `health`. */
+async function bootAndAcceptDamage({ cluster }: FaultContext, node: LiveNode): Promise<void> {
+  node.start();
+  for (const deadline = performance.now() + bootMsMax; performance.now() < deadline; ) {
+    const { code, output } = await cluster.operator.cachectl("--timeout", "3s", "health");
+    if (code === 0) return;
+    if (/at byte \d/.test(output)) await cluster.operator.cachectl("namespace", "recover", "jobs");
+    await delay(500);
+  }
 }
 
 /** Starts the other nodes, and gives them time to reopen the queue on their own. */

@@ -50,6 +50,7 @@ export function statusMessage(
     silentVoters,
     copies,
     delays = [],
+    disks = [],
   } = healthFacts({ ...status, asked: status });
   return {
     clusterId: state.clusterId ?? "",
@@ -74,6 +75,7 @@ export function statusMessage(
     regions: settings.home === "" ? null : regionSettingsMessage(settings),
     voters: [...voters],
     silentVoters: [...silentVoters],
+    disks: disks.map((disk) => ({ ...disk, setAside: [...disk.setAside] })),
     recovering: recoveringNamespaces(state),
     copies: copies ?? null,
   };
@@ -169,6 +171,7 @@ function lossMessage(loss: LossRecord): cache.v1.Loss.$Properties {
     from: loss.from ?? null,
     staleNamespaces: [...(loss.staleIn ?? [])],
     durable: loss.durable ?? "",
+    unconfirmed: loss.isUnconfirmed === true,
   };
 }
 

@@ -1,0 +1,154 @@
+// Watches the progress of a node's disk, for the Raft log and the journals alike (PROTOCOL §21). A
+// node whose disk hangs withholds its heartbeats, so its shards fail over as if it had crashed. A
+// regular handover would not do: it needs the node to write Raft entries.
+
+import { Latencies } from "../base/latencies.js";
+import { after, type Duration, type Instant } from "../base/time.js";
+import type { ControlState } from "../control/state/control-state.js";
+import { isEligible } from "../control/state/registry.js";
+import { hasMember, type Member, type Shard, sameMember } from "../model/shard-map.js";
+import type { JournalFiles } from "../ports/journal-files.js";
+import type { LogStore, StoreError } from "../ports/log-store.js";
+import type { Journals } from "./journal/journals.js";
+import type { NodePorts } from "./node-options.js";
+
+type DiskPorts = Pick<NodePorts, "clock" | "logger" | "logStore" | "journalFiles">;
+type Done = (error: StoreError | undefined) => void;
+type Unsynced = { readonly since: Instant; bytes: number };
+type Sync = {
+  readonly of: "Raft log" | "journal";
+  readonly since: Instant;
+  /** From then on, it counts as hanging. */
+  readonly dueAt: Instant;
+  readonly covers: Unsynced | undefined;
+};
+
+/** A sync hangs after this time, plus what a slow disk needs for all that is still unsynced. */
+const hangMs: Duration = 1500;
+const slowBytesPerMs = 20_000;
+/** The extra time for a sync that delays no reply. */
+const backgroundMs: Duration = 8000;
+/** An append that blocks the event loop for so long is logged. */
+const blockedMs: Duration = 1000;
+
+export class DiskWatch {
+  /** The node's ports, observed. */
+  readonly logStore: LogStore;
+  readonly journalFiles: JournalFiles;
+  readonly journalSyncs = new Latencies();
+  /** Those of the registered process. */
+  journals: Pick<Journals, "problem" | "isHoldingReplies"> | undefined;
+  readonly #ports: DiskPorts;
+  readonly #syncs = new Set<Sync>();
+  /** By open file, the appends that no sync has begun to cover. */
+  readonly #unsynced = new Map<number, Unsynced>();
+  #unsyncedBytes = 0;
+  /** The sync because of which the node has given up its shards. */
+  #hanging: Sync | undefined;
+
+  constructor(ports: DiskPorts) {
+    const { logStore, journalFiles: files } = ports;
+    this.#ports = ports;
+    this.logStore = {
+      write: (batch, done) => logStore.write(batch, this.#begin("Raft log", done)),
+    };
+    this.journalFiles = {
+      bootId: files.bootId,
+      checksum: (bytes) => files.checksum(bytes),
+      list: () => files.list(),
+      create: () => files.create(),
+      append: (file, bytes) => this.#append(file, bytes),
+      sync: (file, done) => files.sync(file, this.#begin("journal", done, this.#take(file))),
+      close: (file) => {
+        this.#unsyncedBytes -= this.#take(file)?.bytes ?? 0;
+        files.close(file);
+      },
+      read: (file, range, done) => files.read(file, range, done),
+      remove: (file) => files.remove(file),
+      syncedBytes: (file, done) => files.syncedBytes(file, done),
+      setAside: (some, name, done) => files.setAside(some, name, done),
+      listSetAside: () => files.listSetAside(),
+      freeBytes: () => files.freeBytes(),
+      pathOf: (file) => files.pathOf(file),
+    };
+  }
+
+  /** What is wrong with the disk, as a sentence without its subject, the node. */
+  get problem(): string | undefined {
+    const now = this.#ports.clock.now();
+    const sync = this.#findHanging(now);
+    if (sync === undefined) return this.journals?.problem;
+    return `has waited ${Math.round((now - sync.since) / 1000)} s for its disk to sync the ${sync.of}`;
+  }
+
+  /** The age of the oldest write that a power cut would lose. */
+  get unsyncedMs(): Duration {
+    const now = this.#ports.clock.now();
+    const running = Array.from(this.#syncs, (sync) => sync.covers ?? sync);
+    const all = [...running, ...this.#unsynced.values()];
+    return all.reduce((oldest, { since }) => Math.max(oldest, now - since), 0);
+  }
+
+  /** Whether the process should let its lease expire. Silence never endangers safety. */
+  withholdsHeartbeats({ shards, nodes }: ControlState, self: Member, now: Instant): boolean {
+    const sync = this.#findHanging(now);
+    if (sync === undefined) return false;
+    if (this.#hanging === undefined) {
+      this.#ports.logger.error("the disk hangs; leaving shards to other replicas", { of: sync.of });
+    }
+    this.#hanging = sync;
+    const hasHeir = ({ inSync }: Shard): boolean =>
+      inSync.some((member) => !sameMember(member, self) && isEligible(nodes, member));
+    const own = shards.filter(({ inSync }) => hasMember(inSync, self));
+    const frees = own.some((shard) => sameMember(shard.primary, self) && hasHeir(shard));
+    // ⚑ last-replica-outlasts-its-disk
+    return frees || own.every(hasHeir);
+  }
+
+  #findHanging(now: Instant): Sync | undefined {
+    if (this.#hanging !== undefined) return this.#hanging;
+    for (const sync of this.#syncs) {
+      if (now < sync.dueAt) continue;
+      const isAwaited = sync.of === "Raft log" || this.journals?.isHoldingReplies === true;
+      if (isAwaited || now >= after(sync.dueAt, backgroundMs)) return sync;
+    }
+    return undefined;
+  }
+
+  #append(file: number, bytes: Uint8Array): void {
+    const { clock, logger, journalFiles } = this.#ports;
+    const since = clock.now();
+    journalFiles.append(file, bytes);
+    const unsynced = this.#unsynced.get(file);
+    if (unsynced === undefined) this.#unsynced.set(file, { since, bytes: bytes.length });
+    else unsynced.bytes += bytes.length;
+    this.#unsyncedBytes += bytes.length;
+    const tookMs = Math.round(clock.now() - since);
+    if (tookMs >= blockedMs) logger.error("a journal write blocked the event loop", { tookMs });
+  }
+
+  #take(file: number): Unsynced | undefined {
+    const unsynced = this.#unsynced.get(file);
+    this.#unsynced.delete(file);
+    return unsynced;
+  }
+
+  #begin(of: Sync["of"], done: Done, covers?: Unsynced): Done {
+    const { clock, logger } = this.#ports;
+    const since = clock.now();
+    const dueAt = after(since, hangMs + this.#unsyncedBytes / slowBytesPerMs);
+    const sync = { of, since, dueAt, covers };
+    this.#syncs.add(sync);
+    return (error) => {
+      const tookMs = clock.now() - since;
+      this.#syncs.delete(sync);
+      this.#unsyncedBytes -= covers?.bytes ?? 0;
+      if (of === "journal") this.journalSyncs.add(tookMs);
+      if (this.#hanging === sync) {
+        this.#hanging = undefined;
+        logger.info("the disk responds again", { tookMs: Math.round(tookMs) });
+      }
+      done(error);
+    };
+  }
+}

@@ -1,0 +1,88 @@
+// Budgets the disk space of a node's journals (PROTOCOL §21). Growth stops while there is still room
+// to journal deletions and to rewrite the largest shard, which is how space comes back and what a
+// restart needs.
+
+import { after, type Instant, longAgo } from "../../base/time.js";
+import type { Clock } from "../../ports/clock.js";
+import type { JournalFiles } from "../../ports/journal-files.js";
+
+type SpaceUser = {
+  /** About the size of a base. */
+  liveBytes(): number;
+};
+
+/** A base that is being written. */
+type Base = {
+  readonly baseBytes: number;
+  readonly segment: { readonly state: string; readonly hasSyncedBase: boolean };
+};
+
+export type DiskSpaceParts = {
+  readonly files: JournalFiles;
+  readonly clock: Clock;
+  readonly journals: () => readonly SpaceUser[];
+  readonly onChange: () => void;
+};
+
+const reserveBytes = 56 * 1024 * 1024;
+const remeasureMs = 250;
+/** How long the deletion of the files that a base has replaced may take. */
+const deletionMs = 2000;
+
+export class DiskSpace {
+  isLow = false;
+  readonly #parts: DiskSpaceParts;
+  readonly #bases = new Map<Base, { readonly expected: number; endsAt?: Instant }>();
+  #neededBytes = reserveBytes;
+  #remeasureAt: Instant = longAgo;
+
+  constructor(parts: DiskSpaceParts) {
+    this.#parts = parts;
+  }
+
+  /** Whether bases are about to free their predecessors' space. */
+  get isCompacting(): boolean {
+    return this.#bases.size > 0;
+  }
+
+  /** Call it after writes, and regularly while space is low. */
+  review(): void {
+    const { files, clock, onChange } = this.#parts;
+    const now = clock.now();
+    if (now >= this.#remeasureAt) this.#remeasure(now);
+    let free = files.freeBytes();
+    // The reserve is meant for them.
+    for (const { baseBytes } of this.#bases.keys()) free += baseBytes;
+    const isLow = free < this.#neededBytes;
+    if (isLow === this.isLow) return;
+    this.isLow = isLow;
+    onChange();
+  }
+
+  /** Reserves room for a base; false = there is none. */
+  admit(base: Base, expected: number): boolean {
+    this.review();
+    let free = this.#parts.files.freeBytes();
+    for (const [other, room] of this.#bases) {
+      if (isRunning(other)) free -= Math.max(0, room.expected - other.baseBytes);
+    }
+    // ⚑ base-awaits-room
+    if (free < expected) return false;
+    this.#bases.set(base, { expected });
+    return true;
+  }
+
+  #remeasure(now: Instant): void {
+    this.#remeasureAt = after(now, remeasureMs);
+    const largest = Math.max(0, ...this.#parts.journals().map((journal) => journal.liveBytes()));
+    this.#neededBytes = Math.max(reserveBytes, 1.25 * largest);
+    for (const [base, room] of this.#bases) {
+      if (!isRunning(base)) room.endsAt ??= after(now, deletionMs);
+      if (room.endsAt !== undefined && now >= room.endsAt) this.#bases.delete(base);
+    }
+  }
+}
+
+function isRunning({ segment }: Base): boolean {
+  return segment.state === "open" && !segment.hasSyncedBase;
+}

@@ -1,0 +1,147 @@
+// Deletes obsolete journal files. Those that may hold acknowledged writes which their shard lacks
+// are first set aside for an operator (PROTOCOL §21, invariant I53).
+
+import { after, type Instant, longAgo } from "../../base/time.js";
+import type { RecoveryGap, Shard } from "../../model/shard-map.js";
+import type { Clock } from "../../ports/clock.js";
+import type { StoreError } from "../../ports/log-store.js";
+import type { Logger } from "../../ports/logger.js";
+import { type Catalog, type Segment, slotsOf } from "./catalog.js";
+import { overlapOf } from "./slot-ranges.js";
+import { Scanner } from "./survey.js";
+import { resultOf, runTask, type Task } from "./task.js";
+
+export type DisposalParts = {
+  readonly catalog: Catalog;
+  readonly clock: Clock;
+  readonly logger: Logger;
+};
+
+const retryMs = 5000;
+
+export class Disposal {
+  readonly #parts: DisposalParts;
+  /** For each segment, the folders that it was set aside in or does not belong in. */
+  readonly #reviewed = new WeakMap<Segment, Set<string>>();
+  #isBusy = false;
+  #cancel: (() => void) | undefined;
+  #notBefore: Instant = longAgo;
+
+  constructor(parts: DisposalParts) {
+    this.#parts = parts;
+  }
+
+  /** Call it again while segments remain. @param obsolete oldest first */
+  dispose(obsolete: readonly Segment[], shards: readonly Shard[]): void {
+    const { catalog } = this.#parts;
+    if (catalog.foreign.size > 0) this.#start(this.#setAsideForeign());
+    const held: Segment[] = [];
+    for (const segment of obsolete) {
+      // Without its successor, a segment would seem to be up to date.
+      const isSuccessor = held.some((older) => overlapOf(slotsOf(older), slotsOf(segment)));
+      // ⚑ only-copy-is-set-aside
+      const isHeld = isSuccessor || this.#awaitsReview(segment, shards);
+      if (isHeld) held.push(segment);
+      else catalog.remove(segment);
+    }
+  }
+
+  stop(): void {
+    this.#cancel?.();
+  }
+
+  /** Starts the review if it can. */
+  #awaitsReview(segment: Segment, shards: readonly Shard[]): boolean {
+    const own = shards.filter(({ slots }) => overlapOf(slots, slotsOf(segment)));
+    // A replica may write its new base before this node learns how the recovery has ended.
+    if (own.some(({ recovery }) => recovery !== undefined)) return true;
+    const gap = own
+      .flatMap(({ gaps }) => gaps ?? [])
+      .findLast((one) => predates(segment, one) && !this.#reviewed.get(segment)?.has(nameOf(one)));
+    if (gap !== undefined) this.#start(this.#review(gap));
+    else if (segment.header === undefined) this.#start(this.#setAsideUnreadable(segment));
+    return gap !== undefined || segment.header === undefined;
+  }
+
+  /** Keeps all segments from before the gap or none, since each may need the earlier ones. */
+  *#review(gap: RecoveryGap): Task<void> {
+    const { catalog } = this.#parts;
+    const segments = catalog.newestFirst().filter((segment) => predates(segment, gap));
+    const files = segments.map(({ file }) => file);
+    if (yield* mayReachInto(gap, files, new Scanner(catalog))) {
+      yield* this.#setAside(files, nameOf(gap));
+    }
+    for (const segment of segments) {
+      this.#reviewed.set(segment, new Set(this.#reviewed.get(segment)).add(nameOf(gap)));
+    }
+  }
+
+  /** Without a header, nothing tells whose data it has. */
+  *#setAsideUnreadable(segment: Segment): Task<void> {
+    yield* this.#setAside([segment.file], "unreadable");
+    this.#parts.catalog.remove(segment);
+  }
+
+  *#setAsideForeign(): Task<void> {
+    const { foreign, files: disk } = this.#parts.catalog;
+    for (const [storeId, files] of foreign) {
+      yield* this.#setAside(files, `store-${storeId}`);
+      for (const file of files) disk.remove(file);
+      foreign.delete(storeId);
+    }
+  }
+
+  *#setAside(files: readonly number[], name: string): Task<void> {
+    const { catalog, logger } = this.#parts;
+    const error = yield* resultOf<StoreError | undefined>((done) => {
+      catalog.files.setAside(files, name, done);
+    });
+    if (error !== undefined) throw new Error(error.message);
+    logger.warn("journal set aside: it may have writes that the cluster lacks", { name });
+  }
+
+  #start(work: Task<void>): void {
+    if (this.#isBusy || this.#parts.clock.now() < this.#notBefore) return;
+    this.#cancel = runTask(this.#guarded(work));
+  }
+
+  *#guarded(work: Task<void>): Task<void> {
+    const { clock, logger } = this.#parts;
+    this.#isBusy = true;
+    try {
+      yield* work;
+    } catch (error) {
+      this.#notBefore = after(clock.now(), retryMs);
+      const reason = error instanceof Error ? error.message : String(error);
+      logger.error("cannot set a journal aside; retrying", { reason });
+    } finally {
+      this.#isBusy = false;
+    }
+  }
+}
+
+function nameOf({ epoch, slots }: RecoveryGap): string {
+  return `epoch-${epoch}-slots-${slots.lo}-${slots.hi}`;
+}
+
+function predates({ header, first, state }: Segment, { slots, before }: RecoveryGap): boolean {
+  if (header === undefined || state === "open") return false;
+  return first < before && overlapOf(header.slots, slots) !== undefined;
+}
+
+function* mayReachInto(
+  gap: RecoveryGap,
+  files: readonly number[],
+  scanner: Scanner,
+): Task<boolean> {
+  try {
+    for (const file of files) {
+      const scan = yield* scanner.scan(file);
+      if (scan?.damage !== undefined || (scan?.position?.last ?? 0) > gap.after) return true;
+    }
+    return false;
+  } catch {
+    // What cannot be read now may be readable later.
+    return true;
+  }
+}

@@ -1,0 +1,47 @@
+// What operators are told about disks and journals. `cluster-health.ts` includes it.
+
+/** A node whose disk needs attention. */
+export type DiskStatus = {
+  readonly node: string;
+  /** Why it is not taking all writes: it hangs, fails or is nearly full. Empty = it is. */
+  readonly problem: string;
+  /** Folders of journal files that may have acknowledged writes which the cluster lacks. */
+  readonly setAside: readonly { readonly path: string; readonly bytes: number }[];
+};
+
+/** Why nodes cannot restore a namespace from their journals. */
+export type JournalProblems = {
+  /** The files and offsets at which journals are corrupt or truncated. */
+  readonly damage?: readonly string[];
+  /** Errors while reading or replaying, which the nodes retry. */
+  readonly failures?: readonly string[];
+};
+
+/** One fault may affect the files of all shards. */
+const namedMax = 3;
+
+export function diskProblems(disks: readonly DiskStatus[]): string[] {
+  return disks.flatMap(({ node, problem }) => (problem === "" ? [] : `${node} ${problem}`));
+}
+
+export function setAsideRemarks(disks: readonly DiskStatus[]): string[] {
+  return disks
+    .filter(({ setAside }) => setAside.length > 0)
+    .map(({ node }) => `${node} has set aside a journal that may have lost writes`);
+}
+
+/** undefined = the recovery is not held up by a journal. */
+export function journalProblem(
+  name: string,
+  { damage = [], failures = [] }: JournalProblems,
+): string | undefined {
+  const causes = [...failures, ...damage].slice(0, namedMax).join("; ");
+  const text = `namespace ${name} is unavailable: ${causes}`;
+  if (failures.some((failure) => failure.includes("out of memory"))) {
+    return `${text}: the journal does not fit, so restart that node with more --memory`;
+  }
+  if (failures.length > 0) return `${text}: fix that, and the node reads its journal again`;
+  if (damage.length === 0) return undefined;
+  const cure = `\`cachectl namespace recover ${name}\` accepts what is intact and keeps the file`;
+  return `${text}: unless another replica returns, ${cure}`;
+}

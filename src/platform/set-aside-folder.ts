@@ -1,0 +1,71 @@
+// The folder `set-aside` of a data directory: journal files that may be the only copy of some
+// writes. A node adds to it and reports it, but only an operator deletes from it.
+
+import { copyFile, link, mkdir, readdir, rename, stat } from "node:fs/promises";
+import { basename, dirname, join } from "node:path";
+import type { SetAsideJournal } from "../ports/journal-files.js";
+import { syncPath } from "./sync-path.js";
+
+/** How soon a node notices that an operator has deleted something. */
+const refreshMs = 1000;
+
+export class SetAsideFolder {
+  journals: readonly SetAsideJournal[] = [];
+  readonly #root: string;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(data: string) {
+    this.#root = join(data, "set-aside");
+    void this.#refresh();
+  }
+
+  /** Files that do not exist are skipped. It can be repeated after a crash. */
+  async add(paths: readonly string[], name: string): Promise<void> {
+    const folder = join(this.#root, name);
+    await mkdir(folder, { recursive: true, mode: 0o700 });
+    for (const path of paths) await keep(path, join(folder, basename(path)));
+    for (const path of [folder, this.#root, dirname(this.#root)]) await syncPath(path);
+    await this.#refresh();
+  }
+
+  async #refresh(): Promise<void> {
+    const journals: SetAsideJournal[] = [];
+    for (const path of await pathsIn(this.#root)) {
+      const files = await pathsIn(path);
+      let bytes = 0;
+      for (const file of files) bytes += (await stat(file).catch(() => undefined))?.size ?? 0;
+      if (files.length > 0) journals.push({ path, bytes });
+    }
+    this.journals = journals;
+    clearTimeout(this.#timer);
+    if (journals.length > 0) this.#timer = setTimeout(() => this.#refresh(), refreshMs).unref();
+  }
+}
+
+/** A hard link needs no space, and leaves the original to the shards that still depend on it. */
+async function keep(from: string, wanted: string): Promise<void> {
+  const [source, present] = await Promise.all([inodeOf(from), inodeOf(wanted)]);
+  if (source === undefined) return;
+  const to = present === undefined || present === source ? wanted : `${wanted}.${source}`;
+  if (present !== source) {
+    await link(from, to).catch(async () => {
+      await copyFile(from, `${to}.new`);
+      await rename(`${to}.new`, to);
+    });
+  }
+  await syncPath(to);
+}
+
+async function inodeOf(path: string): Promise<bigint | undefined> {
+  try {
+    return (await stat(path, { bigint: true })).ino;
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
+    throw error;
+  }
+}
+
+async function pathsIn(folder: string): Promise<string[]> {
+  const names = await readdir(folder).catch(() => []);
+  return names.sort().map((name) => join(folder, name));
+}
