@@ -95,7 +95,21 @@ const worldly = {
   ],
   "src/kubernetes": ["src/sdk"],
   "src/adapters": ["src/sdk"],
+  // It replays shards and journals with the node's own code.
+  "src/exporter": [
+    "src/sdk",
+    "src/redis",
+    "src/platform",
+    "src/driver",
+    "src/control",
+    "src/replication",
+    "src/cache",
+    "src/ports",
+    "src/model",
+    "src/base",
+  ],
   "src/importer": [
+    "src/redis/rdb",
     "src/tls",
     "src/sdk",
     "src/resp",
@@ -124,6 +138,7 @@ const worldly = {
     "src/gen",
   ],
   cli: [
+    "src/exporter",
     "src/importer",
     "src/sdk",
     // `cachectl size` charges items as the engine does.
@@ -139,7 +154,7 @@ const worldly = {
 const stacks = {
   api: ["http", "console", "grpc", "resp", "admission"],
   // The files of the folder itself execute commands and scripts.
-  redis: ["[^/]+[.]ts", "commands", "lua", "types"],
+  redis: ["[^/]+[.]ts", "commands", "rdb", "lua", "types"],
 };
 
 const ours = "^(?:src|cli|test|jepsen-like|scripts)/";

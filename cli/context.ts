@@ -32,6 +32,8 @@ export type GlobalOptions = {
   /** undefined = the verb's own default. */
   readonly timeout: GivenDuration | undefined;
   readonly namespace: string | undefined;
+  /** All values of `--namespace`, for the commands that take several. */
+  readonly namespaces?: readonly string[] | undefined;
   /** Whether to connect through the environment's proxy. */
   readonly proxy: boolean;
   /** The cluster's name in the user's profiles. */

@@ -36,7 +36,7 @@ import { type ExitCode, exitCodes, exitOf, UsageError } from "./exit-code.js";
 import { coloursFor } from "./output/colour.js";
 import { type OutputFormat, outputFormats, structuredText } from "./output/json.js";
 import { malformedArgument, type Terminal } from "./terminal.js";
-import { choiceOption, durationOption, type RegisterVerb } from "./verb.js";
+import { choiceOption, collected, durationOption, type RegisterVerb } from "./verb.js";
 
 type ParsedGlobals = {
   readonly endpoints?: readonly string[];
@@ -44,7 +44,7 @@ type ParsedGlobals = {
   readonly output: OutputFormat;
   readonly json?: boolean;
   readonly timeout?: GivenDuration;
-  readonly namespace?: string;
+  readonly namespace?: readonly string[];
   readonly proxy?: boolean;
   readonly profile?: string;
 };
@@ -103,7 +103,7 @@ export function makeProgram(terminal: Terminal, register: RegisterVerb): Command
     )
     .option("--profile <name>", "connection profile to use (default: $HOLDFAST_PROFILE)")
     .option("--proxy", "connect through the proxy set in $http_proxy")
-    .option("-n, --namespace <name>", "namespace for item commands (default `default`)")
+    .option("-n, --namespace <name>", "namespace for item commands (default `default`)", collected)
     .configureHelp({ showGlobalOptions: true })
     .configureOutput({
       writeOut: (text) => terminal.out(text),
@@ -160,7 +160,8 @@ function globalsOf(parsed: ParsedGlobals): GlobalOptions {
     endpointsOnly: parsed.endpointsOnly,
     output: parsed.json ? "json" : parsed.output,
     timeout: parsed.timeout,
-    namespace: parsed.namespace,
+    namespace: parsed.namespace?.at(-1),
+    namespaces: parsed.namespace,
     proxy: parsed.proxy ?? false,
     profile: parsed.profile,
   };

@@ -8,6 +8,7 @@ import { redacted } from "../../src/base/redaction.js";
 import {
   clusterOf,
   type DatabaseReport,
+  durabilityWarning,
   finishImport,
   Importer,
   type ImportOptions,
@@ -99,8 +100,12 @@ async function run(context: Context, source: string, given: FromOptions): Promis
   const password = context.terminal.env["REDISCLI_AUTH"] || undefined;
   const options = { ...rest, url: source, password, namespace: context.options.namespace };
   const cluster = clusterOf(await context.connected());
-  if (follow)
-    return followUntilEnd(context, await Importer.start(options, { ...cluster, isAsked: true }));
+  if (follow) {
+    const importer = await Importer.start(options, { ...cluster, isAsked: true });
+    const warned = warnOfDurability(context, options, importer.namespaces);
+    const [code] = await Promise.all([followUntilEnd(context, importer), warned]);
+    return code;
+  }
   let progress: ProgressBar | undefined;
   const onBegin = (total: number) => {
     const goesOn = "interrupted; keys imported so far remain, and the command can be rerun";
@@ -111,11 +116,22 @@ async function run(context: Context, source: string, given: FromOptions): Promis
   const work = isServer ? importServer(options, parts) : importFile(source, options, parts);
   const reports = await work.finally(() => progress?.[Symbol.dispose]());
   context.emit(reports, () => reportText(reports));
+  const targets = reports.map(({ namespace }) => namespace);
+  if (isServer) await warnOfDurability(context, options, targets);
   if (!given.allowIncomplete && reports.some(({ missing }) => missing > 0)) {
     context.note("cachectl: imported keys were evicted; use --allow-incomplete to accept that");
     return exitCodes.failed;
   }
   return reports.some(({ skipped }) => skipped > 0) ? exitCodes.failed : exitCodes.ok;
+}
+
+async function warnOfDurability(
+  context: Context,
+  source: ImportOptions,
+  targets: readonly string[],
+): Promise<void> {
+  const warning = await durabilityWarning(context.client, source, targets);
+  if (warning !== undefined) context.note(`warning: ${warning}`);
 }
 
 function reportText(reports: readonly DatabaseReport[]): string {

@@ -8,6 +8,7 @@ import { type ExitCode, exitCodes } from "../exit-code.js";
 import { changesText, dryRunText } from "../output/changes.js";
 import { fileText } from "../saved-file.js";
 import type { Call, RegisterVerb } from "../verb.js";
+import { addExportRdb } from "./export-rdb.js";
 
 type FileFlags = { readonly file: string; readonly prune?: boolean; readonly force?: boolean };
 type ApplyFlags = FileFlags & { readonly dryRun?: boolean; readonly wait?: boolean };
@@ -17,6 +18,7 @@ export function addPolicyVerbs(program: Command, register: RegisterVerb): void {
     .command("export")
     .description("print cluster settings, namespaces and roles as a YAML policy");
   register(exporting, exportPolicy);
+  addExportRdb(exporting, register);
   const diff = withFileFlags(program.command("diff")).description(
     "show what `apply` would change; exit code 1 if anything, 2 or more on errors",
   );

@@ -15,12 +15,13 @@ type Position = {
   readonly room: Uint8Array | undefined;
 };
 
-/** The next items of a class. Only `durable` leaves out dead ones that are not freed yet. */
+/** The next items of a class. Only a choice of namespaces leaves out unfreed dead ones. */
 export function walkClass(state: ShardState, only: ItemClass, at: Position): WalkChunk {
-  if (only === "durable") {
-    const isDurable = (namespace: Namespace, item: Handle): boolean =>
-      state.durable.includes(namespace.id) && !state.isDead(namespace, item);
-    return walkSome(state, at.from, at.maxBytes, at.room, isDurable);
+  if (only === "durable" || typeof only === "object") {
+    const ids = only === "durable" ? state.durable : only;
+    const isChosen = (namespace: Namespace, item: Handle): boolean =>
+      ids.includes(namespace.id) && !state.isDead(namespace, item);
+    return walkSome(state, at.from, at.maxBytes, at.room, isChosen);
   }
   const wantsEvictable = only === "evictable";
   if (at.from === 0 && !wantsEvictable && !hasUnevictable(state)) {

@@ -33,6 +33,7 @@ import {
   type KeyQuery,
   type LoadRight,
   type MutationRequest,
+  type NamespaceChoice,
   type PickedItems,
   type ReadResult,
   type ResolvedNamespace,
@@ -474,7 +475,7 @@ export class CacheShardStore implements ShardStore {
     return this.#state.links;
   }
 
-  exportTables(only?: "durable"): Uint8Array {
+  exportTables(only?: NamespaceChoice): Uint8Array {
     return encodeTables(this.#state, only);
   }
 

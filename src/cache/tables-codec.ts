@@ -16,6 +16,7 @@ import {
 import { spokenVersions } from "../model/cluster-version.js";
 import { namespaceSettings } from "../model/data-record.js";
 import type { NamespaceId, Sequence, ShardTime } from "../model/ids.js";
+import type { NamespaceChoice } from "../model/shard-store.js";
 import { VersionedFormat } from "../model/versioned-format.js";
 import { type DedupeLimits, DedupeTable } from "./dedupe.js";
 import { DirtyItems, dirtyTables, noDirtyTables } from "./dirty-items.js";
@@ -78,10 +79,11 @@ function formatOf({ limits }: ShardState) {
 }
 
 /** @param only leaves out all that belongs to other namespaces */
-export function encodeTables(state: ShardState, only?: "durable"): Uint8Array {
+export function encodeTables(state: ShardState, only?: NamespaceChoice): Uint8Array {
   // The first release expects the oldest tags first.
   const numbers = state.tags.byNamespace(state.floors.areNeeded);
-  const present = state.present().filter(({ id }) => !only || state.durable.includes(id));
+  const ids = only === "durable" ? state.durable : only;
+  const present = state.present().filter(({ id }) => ids?.includes(id) ?? true);
   const namespaces = present.map(({ id, settings, stamps, soft }) => {
     // ⚑ tables-tag-stamps
     const tags = (numbers.get(id) ?? []).map((number) => {
@@ -90,8 +92,21 @@ export function encodeTables(state: ShardState, only?: "durable"): Uint8Array {
     return { id, settings, stamps, tags, soft };
   });
   const omitted = only && { leases: [], dirty: noDirtyTables, links: noLinkTables };
-  const tables = { ...valuesOf(state), ...omitted, namespaces, durable: state.durable };
+  const exported = typeof only === "object" && exportedValuesOf(state, only);
+  const tables = {
+    ...valuesOf(state),
+    ...omitted,
+    ...exported,
+    namespaces,
+    durable: state.durable,
+  };
   return formatOf(state).encode(tables, state.rules.clusterVersion);
+}
+
+/** An export leaves the cluster, and recorded replies may have the data of any namespace. */
+function exportedValuesOf({ limits, dirty }: ShardState, ids: readonly NamespaceId[]) {
+  const namespaces = dirty.tables().namespaces.filter(({ id }) => ids.includes(id));
+  return { dedupe: new DedupeTable(limits.dedupe), dirty: { namespaces, fenced: [] } };
 }
 
 /** The part that is equal on all copies, in a canonical order. */

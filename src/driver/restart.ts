@@ -16,7 +16,7 @@ import type { ShardTable } from "./shard/shard-table.js";
 /** From cluster version 4, the unevictable items of all replicas precede the evictable ones. */
 const formats = { byShard: 1, unevictableFirst: 2 };
 const unevictableFirstSince = 4;
-const summary = message(
+export const checkpointSummary = message(
   struct({
     format: counter(),
     clusterId: text<ClusterId>(),
@@ -36,7 +36,7 @@ type RestartPorts = Pick<NodePorts, "checkpoints" | "clock" | "logger">;
 export class Restart {
   readonly #ports: RestartPorts;
   readonly #onDamage: () => void;
-  #left: ReturnType<typeof summary.decode> | undefined;
+  #left: ReturnType<typeof checkpointSummary.decode> | undefined;
   /** The shards whose replicas are being read, and when the last part came. */
   #reading: { readonly shards: ShardTable; heardAt: Instant } | undefined;
 
@@ -192,7 +192,12 @@ export class Restart {
       }
       const { incarnation } = shards.self;
       const all = { incarnation, copies };
-      yield summary.encode({ format, clusterId: clusterId as ClusterId, wall, copies: all });
+      yield checkpointSummary.encode({
+        format,
+        clusterId: clusterId as ClusterId,
+        wall,
+        copies: all,
+      });
     }
     checkpoints.write(parts(), (error) => {
       const lost = error === undefined ? sealed.length - copies.length : sealed.length;
@@ -207,11 +212,11 @@ export class Restart {
     });
   }
 
-  #summary(): ReturnType<typeof summary.decode> | undefined {
+  #summary(): ReturnType<typeof checkpointSummary.decode> | undefined {
     const { checkpoints, logger } = this.#ports;
     let reason = checkpoints?.damage;
     try {
-      const left = checkpoints?.summary && summary.decode(checkpoints.summary);
+      const left = checkpoints?.summary && checkpointSummary.decode(checkpoints.summary);
       if (left !== undefined && Object.values(formats).includes(left.format)) return left;
       if (left !== undefined) reason = "it was written by an incompatible release";
     } catch (error) {

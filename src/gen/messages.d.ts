@@ -8957,6 +8957,273 @@ export namespace cache {
         }
 
         /**
+         * Properties of an ExportShardRequest.
+         * @deprecated Use cache.v1.ExportShardRequest.$Properties instead.
+         */
+        interface IExportShardRequest extends cache.v1.ExportShardRequest.$Properties {
+        }
+
+        /** Represents an ExportShardRequest. */
+        class ExportShardRequest {
+
+            /**
+             * Constructs a new ExportShardRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.ExportShardRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** ExportShardRequest namespaces. */
+            namespaces: string[];
+
+            /** Any slot of the shard. */
+            slot: number;
+
+            /** Empty at first, then as in the response. After an error, begin a new session. */
+            session: string;
+
+            /** How many responses of the session the caller has received. */
+            part: number;
+
+            /** The newest cluster version whose formats the caller reads. */
+            clusterVersion: number;
+
+            /**
+             * Creates a new ExportShardRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns ExportShardRequest instance
+             */
+            static create(properties: cache.v1.ExportShardRequest.$Shape): cache.v1.ExportShardRequest & cache.v1.ExportShardRequest.$Shape;
+            static create(properties?: cache.v1.ExportShardRequest.$Properties): cache.v1.ExportShardRequest;
+
+            /**
+             * Encodes the specified ExportShardRequest message. Does not implicitly {@link cache.v1.ExportShardRequest.verify|verify} messages.
+             * @param message ExportShardRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.ExportShardRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an ExportShardRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.ExportShardRequest & cache.v1.ExportShardRequest.$Shape} ExportShardRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.ExportShardRequest & cache.v1.ExportShardRequest.$Shape;
+        }
+
+        namespace ExportShardRequest {
+
+            /** Properties of an ExportShardRequest. */
+            interface $Properties {
+
+                /** ExportShardRequest namespaces */
+                namespaces?: (string[]|null)|undefined;
+
+                /** Any slot of the shard. */
+                slot?: (number|null)|undefined;
+
+                /** Empty at first, then as in the response. After an error, begin a new session. */
+                session?: (string|null)|undefined;
+
+                /** How many responses of the session the caller has received. */
+                part?: (number|null)|undefined;
+
+                /** The newest cluster version whose formats the caller reads. */
+                clusterVersion?: (number|null)|undefined;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of an ExportShardRequest. */
+            type $Shape = cache.v1.ExportShardRequest.$Properties;
+        }
+
+        /**
+         * Properties of an ExportShardResponse.
+         * @deprecated Use cache.v1.ExportShardResponse.$Properties instead.
+         */
+        interface IExportShardResponse extends cache.v1.ExportShardResponse.$Properties {
+        }
+
+        /** Represents an ExportShardResponse. */
+        class ExportShardResponse {
+
+            /**
+             * Constructs a new ExportShardResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.ExportShardResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** ExportShardResponse session. */
+            session: string;
+
+            /** ExportShardResponse frames. */
+            frames: cache.v1.ExportFrame[];
+
+            /** ExportShardResponse lastSlot. */
+            lastSlot: number;
+
+            /** The scanned fraction of the shard. */
+            progress: number;
+
+            /** Whether this is the last part. */
+            done: boolean;
+
+            /** The shard's last sequence, its clock and the Unix time in milliseconds after these frames. */
+            last: number;
+
+            /** ExportShardResponse time. */
+            time: number;
+
+            /** ExportShardResponse wall. */
+            wall: number;
+
+            /**
+             * Creates a new ExportShardResponse instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns ExportShardResponse instance
+             */
+            static create(properties: cache.v1.ExportShardResponse.$Shape): cache.v1.ExportShardResponse & cache.v1.ExportShardResponse.$Shape;
+            static create(properties?: cache.v1.ExportShardResponse.$Properties): cache.v1.ExportShardResponse;
+
+            /**
+             * Encodes the specified ExportShardResponse message. Does not implicitly {@link cache.v1.ExportShardResponse.verify|verify} messages.
+             * @param message ExportShardResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.ExportShardResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an ExportShardResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.ExportShardResponse & cache.v1.ExportShardResponse.$Shape} ExportShardResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.ExportShardResponse & cache.v1.ExportShardResponse.$Shape;
+        }
+
+        namespace ExportShardResponse {
+
+            /** Properties of an ExportShardResponse. */
+            interface $Properties {
+
+                /** ExportShardResponse session */
+                session?: (string|null)|undefined;
+
+                /** ExportShardResponse frames */
+                frames?: (cache.v1.ExportFrame.$Properties[]|null)|undefined;
+
+                /** ExportShardResponse lastSlot */
+                lastSlot?: (number|null)|undefined;
+
+                /** The scanned fraction of the shard. */
+                progress?: (number|null)|undefined;
+
+                /** Whether this is the last part. */
+                done?: (boolean|null)|undefined;
+
+                /** The shard's last sequence, its clock and the Unix time in milliseconds after these frames. */
+                last?: (number|null)|undefined;
+
+                /** ExportShardResponse time */
+                time?: (number|null)|undefined;
+
+                /** ExportShardResponse wall */
+                wall?: (number|null)|undefined;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of an ExportShardResponse. */
+            type $Shape = cache.v1.ExportShardResponse.$Properties;
+        }
+
+        /**
+         * Properties of an ExportFrame.
+         * @deprecated Use cache.v1.ExportFrame.$Properties instead.
+         */
+        interface IExportFrame extends cache.v1.ExportFrame.$Properties {
+        }
+
+        /** Tables, records or items, in the internal format of the journal. */
+        class ExportFrame {
+
+            /**
+             * Constructs a new ExportFrame.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.ExportFrame.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** ExportFrame kind. */
+            kind: number;
+
+            /** ExportFrame body. */
+            body: Uint8Array;
+
+            /**
+             * Creates a new ExportFrame instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns ExportFrame instance
+             */
+            static create(properties: cache.v1.ExportFrame.$Shape): cache.v1.ExportFrame & cache.v1.ExportFrame.$Shape;
+            static create(properties?: cache.v1.ExportFrame.$Properties): cache.v1.ExportFrame;
+
+            /**
+             * Encodes the specified ExportFrame message. Does not implicitly {@link cache.v1.ExportFrame.verify|verify} messages.
+             * @param message ExportFrame message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.ExportFrame.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an ExportFrame message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.ExportFrame & cache.v1.ExportFrame.$Shape} ExportFrame
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.ExportFrame & cache.v1.ExportFrame.$Shape;
+        }
+
+        namespace ExportFrame {
+
+            /** Properties of an ExportFrame. */
+            interface $Properties {
+
+                /** ExportFrame kind */
+                kind?: (number|null)|undefined;
+
+                /** ExportFrame body */
+                body?: (Uint8Array|null)|undefined;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of an ExportFrame. */
+            type $Shape = cache.v1.ExportFrame.$Properties;
+        }
+
+        /**
          * Properties of a DescribeItemRequest.
          * @deprecated Use cache.v1.DescribeItemRequest.$Properties instead.
          */

@@ -47,6 +47,7 @@ export declare const adminServiceDefinition: {
   readonly listNamespaces: MethodDefinition<typeof cache.v1.ListNamespacesRequest, typeof cache.v1.ListNamespacesResponse, false, false>;
   readonly getNamespaceStats: MethodDefinition<typeof cache.v1.GetNamespaceStatsRequest, typeof cache.v1.GetNamespaceStatsResponse, false, false>;
   readonly describeItem: MethodDefinition<typeof cache.v1.DescribeItemRequest, typeof cache.v1.ItemDescription, false, false>;
+  readonly exportShard: MethodDefinition<typeof cache.v1.ExportShardRequest, typeof cache.v1.ExportShardResponse, false, false>;
   readonly listHotKeys: MethodDefinition<typeof cache.v1.ListHotKeysRequest, typeof cache.v1.ListHotKeysResponse, false, false>;
   readonly getMemory: MethodDefinition<typeof cache.v1.GetMemoryRequest, typeof cache.v1.GetMemoryResponse, false, false>;
   readonly moveMemory: MethodDefinition<typeof cache.v1.MoveMemoryRequest, typeof cache.v1.AdminChange, false, false>;

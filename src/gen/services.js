@@ -146,6 +146,15 @@ export const adminServiceDefinition = {
     responseSerialize: (message) => cache.v1.ItemDescription.encode(message).finish(),
     responseDeserialize: (bytes) => cache.v1.ItemDescription.decode(bytes),
   },
+  exportShard: {
+    path: "/cache.v1.AdminService/ExportShard",
+    requestStream: false,
+    responseStream: false,
+    requestSerialize: (message) => cache.v1.ExportShardRequest.encode(message).finish(),
+    requestDeserialize: (bytes) => cache.v1.ExportShardRequest.decode(bytes),
+    responseSerialize: (message) => cache.v1.ExportShardResponse.encode(message).finish(),
+    responseDeserialize: (bytes) => cache.v1.ExportShardResponse.decode(bytes),
+  },
   listHotKeys: {
     path: "/cache.v1.AdminService/ListHotKeys",
     requestStream: false,

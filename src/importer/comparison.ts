@@ -2,11 +2,11 @@
 // explains indicates a bug, or a client that writes to the wrong side.
 
 import { createHash } from "node:crypto";
+import type { Part } from "../redis/rdb/key-content.js";
+import { isPlaceholder } from "../redis/rdb/stream-content.js";
 import { bytesOf, textOf, type Word } from "./connection.js";
-import type { Part } from "./key-content.js";
 import { readKey } from "./key-reader.js";
 import type { RedisServer, Sides } from "./redis-server.js";
-import { isPlaceholder } from "./stream-content.js";
 
 /** Larger keys are not compared. */
 const elementsMax = 1000;

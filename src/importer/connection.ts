@@ -2,9 +2,10 @@
 // one event loop iteration are pipelined, and replies stay raw bytes so that they can be relayed.
 
 import type { Duplex } from "node:stream";
+import type { Word } from "../redis/rdb/key-content.js";
 import { type ParsedReply, parseReply, ReplyParser, ServerError } from "../resp/reply-parser.js";
 
-export type Word = Uint8Array | string | number;
+export type { Word };
 export type Command = readonly Word[];
 
 /** A server could not be asked, or has not answered. */

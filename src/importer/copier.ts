@@ -4,10 +4,10 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import { limits } from "../model/limits.js";
+import { type KeyContent, NotCopyable, type Part } from "../redis/rdb/key-content.js";
 import { ServerError } from "../resp/reply-parser.js";
 import { ChangeWatch } from "./change-watch.js";
 import { messageOf, shownKey, textOf } from "./connection.js";
-import { type KeyContent, NotCopyable, type Part } from "./key-content.js";
 import { readKey } from "./key-reader.js";
 import { isPassing, writeKey } from "./key-writer.js";
 import { MemberCopies, membersOf } from "./member-copies.js";

@@ -3,6 +3,7 @@
 import { CacheError } from "../model/cache-error.js";
 import { grantsSince } from "../model/memory/room.js";
 import { defaultNamespaceName, type ImportPhase } from "../model/namespace-config.js";
+import type { ExportedNamespace } from "../redis/rdb/rdb-layout.js";
 import type { NamespaceView } from "../sdk/admin/admin-view.js";
 import type { CacheClient } from "../sdk/cache-client.js";
 import { messageOf } from "./connection.js";
@@ -62,12 +63,14 @@ export async function createDatabase(
 
 /**
  * The namespace of each database. Those that are missing are created.
+ * @param exported the namespaces that the databases were, which are matched by name
  * @throws {CacheError} INVALID_ARGUMENT when one namespace is named for several databases
  */
 export async function namespacesOf(
   cache: CacheClient,
   databases: readonly number[],
   named: string | undefined,
+  exported?: ReadonlyMap<number, ExportedNamespace>,
 ): Promise<ReadonlyMap<number, string>> {
   if (named !== undefined) {
     await cache.admin.namespace(named);
@@ -78,6 +81,13 @@ export async function namespacesOf(
   const names = new Map<number, string>();
   const views = await cache.admin.namespaces();
   for (const database of databases.toSorted((a, b) => a - b)) {
+    const own = exported?.get(database);
+    if (own !== undefined) {
+      names.set(database, own.name);
+      const exists = views.some((view) => view.name === own.name);
+      if (!exists) await cache.admin.createNamespace(own.name, own.settings);
+      continue;
+    }
     const name = database === 0 ? defaultNamespaceName : namespaceOf(views, database)?.name;
     names.set(database, name ?? `db${database}`);
     if (name === undefined) await createDatabase(cache, database, "none");

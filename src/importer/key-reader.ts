@@ -2,12 +2,22 @@
 // available and cheap enough, and otherwise in pages with ordinary commands.
 
 import { limits } from "../model/limits.js";
+import {
+  fieldParts,
+  inParts,
+  type KeyContent,
+  NotCopyable,
+  type Part,
+} from "../redis/rdb/key-content.js";
+import { dumpParts } from "../redis/rdb/rdb-values.js";
+import {
+  type ConsumerGroup,
+  type PendingEntry,
+  StreamContent,
+} from "../redis/rdb/stream-content.js";
 import { type ParsedReply, ServerError } from "../resp/reply-parser.js";
 import { bytesOf, type Command, contentOf, listOf, textOf } from "./connection.js";
-import { fieldParts, inParts, type KeyContent, NotCopyable, type Part } from "./key-content.js";
-import { dumpParts } from "./rdb/rdb-values.js";
 import type { RedisServer } from "./redis-server.js";
-import { type ConsumerGroup, type PendingEntry, StreamContent } from "./stream-content.js";
 
 /** Elements in one reply. */
 const pageSize = 500;
@@ -83,7 +93,7 @@ async function* readDump(
 ): AsyncIterable<Part> {
   const payload = await callIfAvailable(server, key, "DUMP");
   if (payload === null) return;
-  yield* (payload instanceof Uint8Array ? dumpParts(payload) : undefined) ?? fallback;
+  yield* (payload instanceof Uint8Array ? dumpParts(payload, Date.now) : undefined) ?? fallback;
 }
 
 /** undefined = the server does not offer the command. */
@@ -128,7 +138,7 @@ async function* readHash(server: RedisServer, key: Uint8Array): AsyncIterable<Pa
       const ms = Number(ttls[at] ?? -1);
       return { name, value, expiresAt: ms === -1 ? undefined : askedAt + ms };
     });
-    yield* fieldParts(fields);
+    yield* fieldParts(fields, Date.now());
   }
 }
 

@@ -3,8 +3,6 @@
 import { randomUUID } from "node:crypto";
 import { concatBytes } from "../base/bytes.js";
 import { slotOf, tagOf } from "../model/slot.js";
-import { type ParsedReply, ServerError } from "../resp/reply-parser.js";
-import { type Command, contentOf, Unreachable } from "./connection.js";
 import {
   type KeyContent,
   NotCopyable,
@@ -12,7 +10,9 @@ import {
   partBytesMax,
   partWordsMax,
   sizeOf,
-} from "./key-content.js";
+} from "../redis/rdb/key-content.js";
+import { type ParsedReply, ServerError } from "../resp/reply-parser.js";
+import { type Command, contentOf, Unreachable } from "./connection.js";
 import type { RedisServer } from "./redis-server.js";
 
 /**
@@ -44,7 +44,7 @@ export function isPassing(error: unknown): boolean {
 export async function writeKey(
   server: RedisServer,
   key: Uint8Array,
-  { expiresAt, parts }: KeyContent,
+  { expiresAt, parts, tags = [] }: KeyContent,
   mode: WriteMode,
 ): Promise<WriteEnd> {
   const leftMs = () => (expiresAt === undefined ? undefined : expiresAt - Date.now());
@@ -53,12 +53,13 @@ export async function writeKey(
   try {
     for await (const part of parts) {
       if (part[0] === "SET") {
-        const ms = leftMs();
-        const life = ms === undefined ? [] : ["PX", Math.max(1, ms)];
-        const condition = mode === "if-absent" ? ["NX"] : [];
-        const reply = await server.call(key, "SET", key, ...part.slice(1), ...life, ...condition);
+        const reply = await server.call(
+          key,
+          ...setCommand(key, part, { ms: leftMs(), mode, tags }),
+        );
         return reply === null ? "kept" : "written";
       }
+      if (tags.length > 0) throw new NotCopyable("only strings can be imported with tags");
       await draft.add(part);
     }
     return await draft.finish(leftMs());
@@ -66,6 +67,16 @@ export async function writeKey(
     await draft.discard();
     throw error;
   }
+}
+
+function setCommand(
+  key: Uint8Array,
+  [, ...value]: Part,
+  { ms, mode, tags }: { ms: number | undefined; mode: WriteMode; tags: readonly string[] },
+): Command {
+  const life = ms === undefined ? [] : ["PX", Math.max(1, ms)];
+  const words = [key, ...value, ...life, ...(mode === "if-absent" ? ["NX"] : [])];
+  return tags.length === 0 ? ["SET", ...words] : ["HOLDFAST.SET", ...words, "TAGS", ...tags];
 }
 
 /** A collection while it is written. */

@@ -4,15 +4,21 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { CacheError } from "../model/cache-error.js";
 import { limits } from "../model/limits.js";
+import {
+  type KeyContent,
+  NotCopyable,
+  type Part,
+  partBytesMax,
+  sizeOf,
+} from "../redis/rdb/key-content.js";
 import { type Cluster, clusterSide } from "./cluster-side.js";
 import { messageOf, shownKey } from "./connection.js";
 import { type DatabaseChoice, evictionsOf, namespacesOf, openOld } from "./databases.js";
 import type { ImportOptions } from "./importer.js";
-import { type KeyContent, NotCopyable, type Part, partBytesMax, sizeOf } from "./key-content.js";
 import { readKey } from "./key-reader.js";
 import { isPassing, writeKey } from "./key-writer.js";
 import { oldAddressOf } from "./old-address.js";
-import { RdbFile, type RdbOptions } from "./rdb/rdb-file.js";
+import { RdbFile, type RdbOptions } from "./rdb-file.js";
 import type { RedisServer } from "./redis-server.js";
 import { SourceCatalog } from "./source-catalog.js";
 
@@ -81,8 +87,9 @@ export async function importFile(
   parts: SingleImportParts,
 ): Promise<DatabaseReport[]> {
   using file = await RdbFile.open(path, choice);
-  const databases = choice.databases ?? [...file.counts.keys()];
-  using intake = await Intake.open(databases, choice, parts);
+  const described = choice.namespace === undefined ? file.namespaces.keys() : [];
+  const databases = choice.databases ?? [...new Set([...file.counts.keys(), ...described])];
+  using intake = await Intake.open(databases, choice, parts, file.namespaces);
   intake.begin(databases.map((database) => file.counts.get(database) ?? 0));
   let small: (() => Promise<void>)[] = [];
   let bytes = 0;
@@ -91,11 +98,11 @@ export async function importFile(
     small = [];
     bytes = 0;
   };
-  for (const { database, key, expiresAt, parts: unread } of file.keys()) {
+  for (const { database, key, expiresAt, tags, parts: unread } of file.keys()) {
     if (!databases.includes(database)) continue;
     const head = headOf(unread);
     bytes += head.bytes;
-    const take = () => intake.take(database, key, () => ({ expiresAt, parts: head.parts() }));
+    const take = () => intake.take(database, key, () => ({ expiresAt, tags, parts: head.parts() }));
     // A large key is read while it is written, so the next one has to wait.
     if (head.isWhole) small.push(take);
     else await take();
@@ -146,7 +153,12 @@ function headOf(unread: Iterable<Part>) {
 }
 
 type KeyPages = AsyncIterable<readonly Uint8Array[]> | Iterable<readonly Uint8Array[]>;
-type Target = { readonly server: RedisServer; readonly report: DatabaseReport };
+type Target = {
+  readonly server: RedisServer;
+  /** Whether keys without a TTL had opted out of the default TTL that a write gives them. */
+  readonly persists: boolean;
+  readonly report: DatabaseReport;
+};
 
 /** Writes keys into the namespaces of their databases, and counts. */
 class Intake implements Disposable {
@@ -163,11 +175,13 @@ class Intake implements Disposable {
     databases: readonly number[],
     choice: DatabaseChoice,
     parts: SingleImportParts,
+    exported?: RdbFile["namespaces"],
   ): Promise<Intake> {
     const intake = new Intake(parts);
     const { cache } = parts;
-    for (const [database, namespace] of await namespacesOf(cache, databases, choice.namespace)) {
-      const { configVersion } = await cache.admin.namespace(namespace);
+    const names = await namespacesOf(cache, databases, choice.namespace, exported);
+    for (const [database, namespace] of names) {
+      const { configVersion, config } = await cache.admin.namespace(namespace);
       const server = clusterSide(parts, { namespace, configVersion, term: 0 });
       const evicted = -(await evictionsOf(cache, namespace));
       const counts = {
@@ -179,7 +193,12 @@ class Intake implements Disposable {
         evicted,
         missing: 0,
       };
-      intake.#targets.set(database, { server, report: { database, namespace, ...counts } });
+      const persists = config.ttlDefaultMs > 0 && exported?.has(database) === true;
+      intake.#targets.set(database, {
+        server,
+        persists,
+        report: { database, namespace, ...counts },
+      });
     }
     try {
       // A user who may not write learns so at once.
@@ -202,12 +221,16 @@ class Intake implements Disposable {
   ): Promise<void> {
     const target = this.#targets.get(database);
     if (target === undefined) return;
-    const { server, report } = target;
+    const { server, report, persists } = target;
     const mode = this.#parts.replaces ? "replace" : "if-absent";
     try {
       const end = await patiently(async () => {
         const content = await read();
-        return content === undefined ? "empty" : writeKey(server, key, content, mode);
+        const result = content === undefined ? "empty" : await writeKey(server, key, content, mode);
+        if (persists && result === "written" && content?.expiresAt === undefined) {
+          await patiently(() => server.call(key, "PERSIST", key));
+        }
+        return result;
       });
       report[({ written: "copied", kept: "kept", empty: "expired" } as const)[end]]++;
     } catch (error) {

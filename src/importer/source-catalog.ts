@@ -39,6 +39,15 @@ export class SourceCatalog {
     });
   }
 
+  /** How the server keeps its data on disk; undefined = it does not, or does not tell. */
+  persistence(): Promise<string | undefined> {
+    return this.#with(async (connection) => {
+      if (/^aof_enabled:1/m.test(textOf(await connection.send(["INFO"])))) return "an AOF";
+      const save = await connection.send(["CONFIG", "GET", "save"]);
+      return Array.isArray(save) && /\d/.test(textOf(save[1] ?? null)) ? "snapshots" : undefined;
+    });
+  }
+
   close(): void {
     this.#connection?.close();
   }

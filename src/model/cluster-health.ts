@@ -106,7 +106,7 @@ function recoveryProblem({ name, awaited, locksOnly, ...journals }: Recovering):
   const cure = `\`${command}\` ends the wait, and may lose writes`;
   return grave(
     `namespace ${name} is unavailable until it recovers its data from ${awaited.join(", ")}: ` +
-      `${cure}`,
+      [cure, ...(journals.failures ?? []).slice(0, 1)].join("; "),
   );
 }
 

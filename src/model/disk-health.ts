@@ -30,7 +30,7 @@ export function setAsideRemarks(disks: readonly DiskStatus[]): string[] {
     .map(({ node }) => `${node} has set aside a journal that may have lost writes`);
 }
 
-/** undefined = the recovery is not held up by a journal. */
+/** undefined = neither damage nor a lack of memory holds the recovery up. */
 export function journalProblem(
   name: string,
   { damage = [], failures = [] }: JournalProblems,
@@ -40,8 +40,7 @@ export function journalProblem(
   if (failures.some((failure) => failure.includes("out of memory"))) {
     return `${text}: the journal does not fit, so restart that node with more --memory`;
   }
-  if (failures.length > 0) return `${text}: fix that, and the node reads its journal again`;
-  if (damage.length === 0) return undefined;
+  if (failures.length > 0 || damage.length === 0) return undefined;
   const cure = `\`cachectl namespace recover ${name}\` accepts what is intact and keeps the file`;
   return `${text}: unless another replica returns, ${cure}`;
 }

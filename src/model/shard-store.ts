@@ -225,7 +225,8 @@ export type WalkChunk = {
 };
 
 /** `unevictable` items may be the only copy of their data: they are dirty, or `eviction=none`. */
-export type ItemClass = "unevictable" | "evictable" | "durable";
+export type ItemClass = "unevictable" | "evictable" | NamespaceChoice;
+export type NamespaceChoice = "durable" | readonly NamespaceId[];
 
 /** One above the greatest hash, since hashes are unsigned integers of 32 bits. */
 export const walkEnd = 2 ** 32;
@@ -409,7 +410,7 @@ export type ShardStore = {
    * All state that belongs to no single key: configs, generations, tag, key and namespace stamps,
    * floors, dedupe rows, load leases. The format is private to this engine.
    */
-  exportTables(only?: "durable"): Uint8Array;
+  exportTables(only?: NamespaceChoice): Uint8Array;
   /**
    * Undoes the effect of the records after `sequence` on state that belongs to no single key,
    * except what another copy's tables replace. Then apply the common records and import those

@@ -256,6 +256,15 @@ export class Replica {
     return isPrimarys && this.#backup?.yieldAck(append) === true;
   }
 
+  /** Passes on every record that is applied, until the returned function is called. */
+  observe(observer: ShardCopy["observers"][number]): () => void {
+    const copy = this.#copy;
+    copy.observers = [...copy.observers, observer];
+    return () => {
+      copy.observers = copy.observers.filter((one) => one !== observer);
+    };
+  }
+
   /** Call it when the journal has become ready, or has synced something. */
   journalAdvanced(now: Instant): void {
     this.#primary?.journalAdvanced();

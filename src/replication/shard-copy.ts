@@ -24,6 +24,8 @@ export class ShardCopy {
   readonly log: ReplicationLog;
   readonly clock = new ShardClock();
   readonly journal: CopyJournal;
+  /** They get each applied record, and keep none of its bytes. */
+  observers: readonly ((entry: StreamRecord) => void)[] = [];
   lineage: Lineage = [];
   last: Sequence = noSequence;
   cursor = 0;
@@ -93,6 +95,7 @@ export class ShardCopy {
     this.log.push(entry, { previous, unnamed });
     this.last = sequence;
     this.journal.applied(entry, previous);
+    if (this.observers.length > 0) for (const observe of this.observers) observe(entry);
   }
 
   /** Drops the records after `sequence`; the caller must correct the store. */

@@ -64,6 +64,7 @@ const doors: Readonly<Record<string, readonly string[]>> = {
     "CacheService/Session",
     "InvalidationService/Subscribe",
     "DescribeItem",
+    "ExportShard",
     "OriginService/SampleKeys",
     "OriginService/Inspect",
     "OriginService/ListFailed",
@@ -179,7 +180,7 @@ function requestOf({ path, requestSerialize }: Method): Buffer {
   }
   if (path.endsWith("/Work")) return requestSerialize({ worker: { loadsFor: ["orders"] } });
   if (path.endsWith("/Import")) return requestSerialize({ namespace: "orders" });
-  const more = path.endsWith("/Subscribe") ? { namespaces: ["orders"], probe: 1 } : {};
+  const more = /Subscribe|ExportShard/.test(path) ? { namespaces: ["orders"], probe: 1 } : {};
   const items = [{ get }];
   return requestSerialize({ ...get, name: "orders", service: "", items, ...more });
 }

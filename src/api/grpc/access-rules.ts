@@ -129,6 +129,7 @@ const admin: Readonly<Record<string, AccessRule>> = {
   ListNamespaces: list,
   GetNamespaceStats: { ...list, scope: "namespace" },
   DescribeItem: item("read"),
+  ExportShard: parts("read"),
   ListHotKeys: {
     ...cluster("see"),
     hidesItems: (response: { readonly keys: readonly Spaced[] }, read) => {

@@ -132,7 +132,11 @@ export class Replay {
 }
 
 /** A base is read like a full resynchronization: each chunk stands among the records around it. */
-function applyFrame(store: ShardStore, { kind, body, last }: Frame, usesBase: boolean): void {
+export function applyFrame(
+  store: ShardStore,
+  { kind, body, last }: Pick<Frame, "kind" | "body" | "last">,
+  usesBase: boolean,
+): void {
   if (kind === frameKinds.tables) store.importTables(body.slice());
   else if (kind === frameKinds.items && usesBase) store.seed(itemRun.read(new Reader(body)));
   else if (kind === frameKinds.baseEnd && usesBase) store.complete(last);

@@ -524,7 +524,8 @@ export class ShardJournal implements CopyJournal {
   }
 }
 
-function concerns(record: DataRecord, namespaces: readonly NamespaceId[]): boolean {
+/** Whether a record may change the items of these namespaces, apart from the passing of time. */
+export function concerns(record: DataRecord, namespaces: readonly NamespaceId[]): boolean {
   if ("namespace" in record) return namespaces.includes(record.namespace);
   return record.kind === "distrust" || record.kind === "distrust-loaded";
 }

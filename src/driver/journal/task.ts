@@ -16,6 +16,22 @@ export function* resultOf<T>(start: (done: (result: T) => void) => void): Task<T
   return result as T;
 }
 
+/** Runs a task to its end, and passes on its result or its error. */
+export function settleTask<T>(
+  task: Task<T>,
+  done: (result: T) => void,
+  fail: (error: unknown) => void,
+): void {
+  function* guarded(): Task<void> {
+    try {
+      done(yield* task);
+    } catch (error) {
+      fail(error);
+    }
+  }
+  runTask(guarded());
+}
+
 /** Runs a task until it ends or the returned function cancels it, which runs its `finally`. */
 export function runTask(task: Task<void>): () => void {
   const step = (): void => {

@@ -25,22 +25,13 @@ export function recoverCluster(
   stored: StoredLog,
   next: { readonly self: GroupMember; readonly unique: string; readonly at: number },
 ): RecoveredCluster {
-  const recovery = recover(stored, { voters: [], learners: [] });
-  if (!recovery.ok) throw new CacheError("CORRUPT", `the Raft log is damaged: ${recovery.detail}`);
-  const { snapshot, entries, hardState } = recovery.stored;
-  const machine = new ControlMachine((index, reason) => {
-    throw new CacheError("CORRUPT", `entry ${index} of the Raft log cannot be read: ${reason}`);
-  });
-  const from = snapshot?.meta.lastIndex ?? 0;
-  if (snapshot !== undefined) machine.restore(snapshot.state, snapshot.meta.lastIndex);
-  machine.apply(entries.filter(({ index }) => index > from));
-  const lost = machine.state;
+  const { state: lost, term: lostTerm } = lastStateIn(stored);
   if (lost.clusterId === undefined)
     throw new CacheError("CORRUPT", "the Raft log contains no bootstrapped cluster");
   // ⚑ recovery-above-old-indexes
   const lastIndex = logIndex(lost.appliedIndex + generationStep);
   // ⚑ recovery-above-old-terms
-  const lastTerm = term(hardState.term + generationStep);
+  const lastTerm = term(lostTerm + generationStep);
   const clusterId = successorId(lost.clusterId, next.unique);
   const state = recoveredState(lost, { clusterId, at: next.at, index: lastIndex });
   const membership = { voters: [next.self], learners: [] };
@@ -53,4 +44,18 @@ export function recoverCluster(
     entries: [],
   };
   return { batch, state };
+}
+
+/** The state after all entries, committed or not. @throws {CacheError} CORRUPT */
+export function lastStateIn(stored: StoredLog): { state: ControlState; term: number } {
+  const recovery = recover(stored, { voters: [], learners: [] });
+  if (!recovery.ok) throw new CacheError("CORRUPT", `the Raft log is damaged: ${recovery.detail}`);
+  const { snapshot, entries, hardState } = recovery.stored;
+  const machine = new ControlMachine((index, reason) => {
+    throw new CacheError("CORRUPT", `entry ${index} of the Raft log cannot be read: ${reason}`);
+  });
+  const from = snapshot?.meta.lastIndex ?? 0;
+  if (snapshot !== undefined) machine.restore(snapshot.state, snapshot.meta.lastIndex);
+  machine.apply(entries.filter(({ index }) => index > from));
+  return { state: machine.state, term: hardState.term };
 }

@@ -70,6 +70,15 @@ const values = message(stored, { what: "a limit or lock", format });
 export const encodeQuestion = questions.encode;
 export const decodeAnswer = answers.decode;
 
+/** Whether an item is the state of a lock or rate limit, which is only valid in its own shard. */
+export function isCoordinationValue(value: Uint8Array): boolean {
+  try {
+    return value[0] === format && values.decode(value) !== undefined;
+  } catch {
+    return false;
+  }
+}
+
 type LimitFields = {
   readonly max: number;
   readonly periodMs: number;

@@ -283,6 +283,18 @@ export class AdminClient {
     return { type, tags, length, elements: elements.map(({ parts }) => parts ?? []) };
   }
 
+  /**
+   * One request of an export, to the shard's primary.
+   * @internal
+   */
+  async exportShard(
+    address: string,
+    request: cache.v1.ExportShardRequest.$Properties,
+    options: { readonly timeoutMs: number; readonly signal: AbortSignal },
+  ): Promise<cache.v1.ExportShardResponse> {
+    return callUnary(admin.exportShard, request, { pool: this.#parts.pool, address, ...options });
+  }
+
   /** Lists hot keys, which take a large share of their node's capacity, heaviest first. */
   async hotKeys(options: AdminOptions = {}): Promise<HotKeysReport> {
     const { keys, silentNodes } = await this.#calls.ask(admin.listHotKeys, {}, options);

@@ -12,7 +12,7 @@ import {
   segmentHeader,
 } from "../../driver/journal/segment-format.js";
 import { readSegment } from "../../driver/journal/segment-reader.js";
-import { runTask, type Task } from "../../driver/journal/task.js";
+import { settleTask } from "../../driver/journal/task.js";
 import type { StoreId } from "../../model/ids.js";
 import { JournalDirectory } from "../../platform/journal-directory.js";
 import { syncPath } from "../../platform/sync-path.js";
@@ -45,14 +45,7 @@ export async function adoptJournal(from: Store, to: Store): Promise<number> {
 
 function firstFrameOf(files: JournalDirectory, file: number): Promise<Frame | undefined> {
   return new Promise((resolve, reject) => {
-    function* read(): Task<void> {
-      try {
-        yield* readSegment({ files, file, bytesMax: 1, take: (frame) => void resolve(frame) });
-        resolve(undefined);
-      } catch (error) {
-        reject(error);
-      }
-    }
-    runTask(read());
+    const take = (frame: Frame): undefined => void resolve(frame);
+    settleTask(readSegment({ files, file, bytesMax: 1, take }), () => resolve(undefined), reject);
   });
 }

@@ -41,6 +41,7 @@ import { timedLogStore } from "../../platform/timed-log-store.js";
 import { defaultRaftConfig, timingForLease } from "../../raft/config.js";
 import { createBatchProgram } from "../../redis/batch-program.js";
 import type { DelayMeter } from "../../service/admin/delay-meter.js";
+import { ShardExports } from "../../service/admin/shard-exports.js";
 import type { CacheService } from "../../service/cache-service.js";
 import type { LinkProgress } from "../../service/link/link-progress.js";
 import { createNodeServices, type NodeServices } from "../../service/node-services.js";
@@ -152,6 +153,7 @@ async function compose(
   const redis = redisListener(config, services, { node, startUp, guard, bounds, tls, logger });
   steps.subscribers = (audience) => redis.services.pubsub.subscribers(audience);
   const inspector = new ItemInspector({ ...services, data: redis.services.data });
+  const exports = new ShardExports(node);
   const rejections = () => redis.rejections();
   const grpc = new GrpcServer({
     context: { clock: systemClock, logger, guard, bounds },
@@ -159,7 +161,7 @@ async function compose(
     cache: { keys: data.keys, region: config.region, map: () => node.map() },
     services,
     topology: topologyOf(node),
-    admin: { ...backend, inspector, rejections, reload: () => reload.run() },
+    admin: { ...backend, inspector, exports, rejections, reload: () => reload.run() },
     origins,
     imports: { gate: data.imports, redis },
     relay: relayOf(node, config, tls?.material),

@@ -18,6 +18,7 @@ import type { NamespaceStatistics } from "../../../service/admin/namespace-stati
 import type { Policies } from "../../../service/admin/policies.js";
 import type { RegionStatistics } from "../../../service/admin/region-statistics.js";
 import type { Resharding } from "../../../service/admin/resharding.js";
+import type { ShardExports } from "../../../service/admin/shard-exports.js";
 import type { MemoryReports } from "../../../service/memory/memory-reports.js";
 import type { ItemInspector } from "../../resp/item-inspector.js";
 import { notYet, refusal } from "../request-fields.js";
@@ -73,6 +74,7 @@ export type AdminBackend = {
 export type NodeBackend = AdminBackend & {
   readonly reload: () => ReloadReport;
   readonly inspector: ItemInspector;
+  readonly exports: ShardExports;
   readonly rejections: () => Promise<Readonly<Record<string, number>>>;
 };
 

@@ -1,7 +1,9 @@
-// AdminService handler that describes a cached item.
+// AdminService handlers that show items: the description of one, and the export of a shard.
 
 import type { UntypedServiceImplementation } from "@grpc/grpc-js";
 import type { cache } from "../../../gen/messages.js";
+import { CacheError } from "../../../model/cache-error.js";
+import type { ExportPart, ShardExports } from "../../../service/admin/shard-exports.js";
 import type { ItemInspector } from "../../resp/item-inspector.js";
 import { keyField, namespaceName } from "../request-fields.js";
 import { type CallContext, unary } from "../unary.js";
@@ -10,9 +12,21 @@ const elementsMax = 1000;
 
 export function itemHandlers(
   context: CallContext,
-  { inspector }: { readonly inspector: ItemInspector },
+  { inspector, exports }: { readonly inspector: ItemInspector; readonly exports: ShardExports },
 ): UntypedServiceImplementation {
   return {
+    exportShard: unary<cache.v1.ExportShardRequest, ExportPart>(
+      context,
+      (request, _deadline, reply, caller) => {
+        if (request.namespaces.length === 0)
+          throw new CacheError("INVALID_ARGUMENT", "namespaces must not be empty");
+        for (const name of request.namespaces) {
+          const refusal = context.guard.mayDo(caller, "read", namespaceName(name));
+          if (refusal !== undefined) throw refusal;
+        }
+        reply.ok(exports.next(request));
+      },
+    ),
     describeItem: unary<cache.v1.DescribeItemRequest, object>(
       context,
       (request, deadline, reply, caller) => {

@@ -1,11 +1,16 @@
 // Decoders for the value types of an RDB file, by type number. Values are read lazily, as their
 // chunks are consumed.
 
-import type { Word } from "../connection.js";
-import { type Field, fieldParts, inParts, NotCopyable, type Part } from "../key-content.js";
+import {
+  type Field,
+  fieldParts,
+  inParts,
+  NotCopyable,
+  type Part,
+  type Word,
+} from "./key-content.js";
 import { intset, listpack, ziplist, zipmap } from "./packed-lists.js";
-import { DamagedFile, RdbInput } from "./rdb-input.js";
-import { memorySource } from "./rdb-source.js";
+import { DamagedFile, memorySource, RdbInput } from "./rdb-input.js";
 import { streamIn } from "./rdb-stream.js";
 
 /** From type 22 on, the same number means one thing to Redis and another to Valkey. */
@@ -70,12 +75,12 @@ function listNode(input: RdbInput): Buffer[] {
   return isPlain ? [input.string()] : listpack(input.string());
 }
 
-function* expiring(fields: Iterable<Field>): Iterable<Part> {
+function* expiring({ wall }: RdbInput, fields: Iterable<Field>): Iterable<Part> {
   const some: Field[] = [];
   for (const field of fields) {
-    if (some.push(field) === fieldsAtOnce) yield* fieldParts(some.splice(0));
+    if (some.push(field) === fieldsAtOnce) yield* fieldParts(some.splice(0), wall());
   }
-  yield* fieldParts(some);
+  yield* fieldParts(some, wall());
 }
 
 /** Release candidates of Redis 7.4 wrote absolute times, without the earliest one in front. */
@@ -148,14 +153,14 @@ const common: Readonly<Record<number, ValueReader>> = {
 
 const own: Readonly<Record<Maker, typeof common>> = {
   Redis: {
-    22: (input) => expiring(redisFields(input, false)),
-    23: (input) => expiring(redisPackedFields(input, false)),
-    24: (input) => expiring(redisFields(input, true)),
-    25: (input) => expiring(redisPackedFields(input, true)),
+    22: (input) => expiring(input, redisFields(input, false)),
+    23: (input) => expiring(input, redisPackedFields(input, false)),
+    24: (input) => expiring(input, redisFields(input, true)),
+    25: (input) => expiring(input, redisPackedFields(input, true)),
     26: (input) => streamIn(input, 4),
     27: (input) => streamIn(input, 5),
   },
-  Valkey: { 22: (input) => expiring(valkeyFields(input)) },
+  Valkey: { 22: (input) => expiring(input, valkeyFields(input)) },
 };
 
 /** undefined = the type is unknown, and so is where its value ends. */
@@ -172,11 +177,14 @@ const fieldExpiryTypes = [22, 23, 24, 25];
  * Decodes the reply of DUMP. undefined = the key must be read with commands: its encoding is
  * unknown, or contains expiry times that are only valid on the server's clock.
  */
-export function dumpParts({ buffer, byteOffset, length }: Uint8Array): Iterable<Part> | undefined {
+export function dumpParts(
+  { buffer, byteOffset, length }: Uint8Array,
+  wall: () => number,
+): Iterable<Part> | undefined {
   if (length <= dumpFooterBytes) return undefined;
   const payload = Buffer.from(buffer, byteOffset, length);
   const version = payload.readUInt16LE(length - dumpFooterBytes);
-  const input = new RdbInput(memorySource(payload.subarray(0, -dumpFooterBytes)));
+  const input = new RdbInput(memorySource(payload.subarray(0, -dumpFooterBytes)), wall);
   const type = input.byte();
   // Some compatible servers have a format of their own.
   if (version === 0 || version > 0xff || fieldExpiryTypes.includes(type)) return undefined;

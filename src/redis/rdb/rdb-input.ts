@@ -1,7 +1,15 @@
 // Buffered sequential reader for RDB files: length encoding, strings with LZF compression, and the
 // CRC-64 checksum.
 
-import type { RdbSource } from "./rdb-source.js";
+export type RdbSource = {
+  readonly size: number;
+  /** The range must lie within `size`. The result is never overwritten. */
+  read(offset: number, count: number): Buffer;
+};
+
+export function memorySource(bytes: Buffer): RdbSource {
+  return { size: bytes.length, read: (offset, count) => bytes.subarray(offset, offset + count) };
+}
 
 /** A file that is not what Redis writes. */
 export class DamagedFile extends Error {
@@ -16,13 +24,16 @@ const expansionMax = 88;
 
 export class RdbInput {
   readonly size: number;
+  /** The time in milliseconds since 1970, since commands take relative times. */
+  readonly wall: () => number;
   readonly #source: RdbSource;
   #buffer: Buffer = Buffer.alloc(0);
   /** Where the buffer begins in the file, and the next byte in it. */
   #start = 0;
   #at = 0;
 
-  constructor(source: RdbSource) {
+  constructor(source: RdbSource, wall: () => number) {
+    this.wall = wall;
     this.#source = source;
     this.size = source.size;
   }

@@ -1,11 +1,12 @@
 // Reads the keys of an RDB snapshot file written by Redis up to 8.8 or Valkey up to 9.
 
-import { CacheError } from "../../model/cache-error.js";
-import { messageOf, shownKey } from "../connection.js";
-import { type KeyContent, NotCopyable, type Part } from "../key-content.js";
-import { DamagedFile, RdbInput } from "./rdb-input.js";
-import { fileSource, type RdbSource } from "./rdb-source.js";
-import { type Maker, skipModuleData, valueReaderOf } from "./rdb-values.js";
+import { CacheError } from "../model/cache-error.js";
+import { type KeyContent, NotCopyable, type Part } from "../redis/rdb/key-content.js";
+import { DamagedFile, RdbInput, type RdbSource } from "../redis/rdb/rdb-input.js";
+import { type ExportedNamespace, opcodes, ownFields } from "../redis/rdb/rdb-layout.js";
+import { type Maker, skipModuleData, valueReaderOf } from "../redis/rdb/rdb-values.js";
+import { messageOf, shownKey } from "./connection.js";
+import { fileSource } from "./rdb-source.js";
 
 /** Its parts are read from the file: use them, or leave them, before the next key. */
 export type RdbKey = KeyContent & {
@@ -14,7 +15,6 @@ export type RdbKey = KeyContent & {
   readonly parts: Iterable<Part>;
 };
 
-const opcodes = { expiresMs: 252, expiresSeconds: 253, database: 254, end: 255 } as const;
 const checksumSince = 5;
 const otherWay = "load it into the server that wrote it, then import from that server";
 
@@ -24,7 +24,7 @@ export type RdbOptions = {
 };
 
 /** What says nothing about the keys, by its opcode. */
-const skips: Readonly<Record<number, (input: RdbInput, options: RdbOptions) => unknown>> = {
+const skips: Readonly<Record<number, (input: RdbInput) => unknown>> = {
   // A slot's sizes.
   244: (input) => [input.length(), input.length(), input.length()],
   // A library of functions.
@@ -33,7 +33,6 @@ const skips: Readonly<Record<number, (input: RdbInput, options: RdbOptions) => u
   // How long ago, and how often, the next key was used.
   248: (input) => input.length(),
   249: (input) => input.byte(),
-  250: checkProperty,
   // A database's sizes.
   251: (input) => [input.length(), input.length()],
 };
@@ -41,6 +40,8 @@ const skips: Readonly<Record<number, (input: RdbInput, options: RdbOptions) => u
 export class RdbFile implements Disposable {
   /** How many keys each database has. */
   readonly counts = new Map<number, number>();
+  /** By database, if Holdfast has exported the file. */
+  readonly namespaces = new Map<number, ExportedNamespace>();
   readonly #source: RdbSource & Disposable;
 
   private constructor(source: RdbSource & Disposable) {
@@ -56,8 +57,8 @@ export class RdbFile implements Disposable {
     let input: RdbInput | undefined;
     try {
       file = new RdbFile(await fileSource(path));
-      input = new RdbInput(file.#source);
-      const keys = keysIn(input, options);
+      input = new RdbInput(file.#source, Date.now);
+      const keys = keysIn(input, options, file.namespaces);
       let next = keys.next();
       for (; next.done !== true; next = keys.next()) {
         file.counts.set(next.value.database, 1 + (file.counts.get(next.value.database) ?? 0));
@@ -73,7 +74,7 @@ export class RdbFile implements Disposable {
 
   keys(): Iterable<RdbKey> {
     // `open` has checked the file.
-    return keysIn(new RdbInput(this.#source), { allowIncomplete: true });
+    return keysIn(new RdbInput(this.#source, Date.now), { allowIncomplete: true }, new Map());
   }
 
   [Symbol.dispose](): void {
@@ -95,37 +96,69 @@ function headOf(input: RdbInput): { readonly maker: Maker; readonly version: num
 }
 
 /** Returns the version of the format. */
-function* keysIn(input: RdbInput, options: RdbOptions): Generator<RdbKey, number> {
+function* keysIn(
+  input: RdbInput,
+  options: RdbOptions,
+  namespaces: Map<number, ExportedNamespace>,
+): Generator<RdbKey, number> {
   const { maker, version } = headOf(input);
   let database = 0;
+  let tags: readonly string[] | undefined;
   let expiresAt: number | undefined;
   for (let type = input.byte(); type !== opcodes.end; type = input.byte()) {
     if (type === opcodes.database) database = input.length();
     else if (type === opcodes.expiresMs) expiresAt = input.time();
     else if (type === opcodes.expiresSeconds) expiresAt = 1000 * input.bytes(4).readUInt32LE();
-    else if (skips[type] !== undefined) skips[type]?.(input, options);
+    else if (type === opcodes.auxiliary) tags = readProperty(input, options, namespaces);
+    else if (skips[type] !== undefined) skips[type]?.(input);
     else {
       const reader = valueReaderOf(type, maker);
-      if (reader === undefined) {
-        const what = `unknown type ${type} in ${maker} RDB version ${version}`;
-        const whose = type < 0x80 ? `key ${shownKey(input.string())} has ` : "";
-        throw new DamagedFile(`${whose}${what}. If the file is not corrupt, ${otherWay}`);
-      }
+      if (reader === undefined) throw unknownType(input, type, `${maker} RDB version ${version}`);
       const key = input.string();
       const parts = reader(input)[Symbol.iterator]();
       // Without `return`, a user that gives up leaves the reader where it is.
       const open = { [Symbol.iterator]: () => ({ next: () => parts.next() }) };
-      yield { database, key, expiresAt, parts: open };
+      yield { database, key, expiresAt, tags, parts: open };
       skipRest(parts);
       expiresAt = undefined;
+      tags = undefined;
     }
   }
   return version;
 }
 
+function unknownType(input: RdbInput, type: number, format: string): DamagedFile {
+  const whose = type < 0x80 ? `key ${shownKey(input.string())} has ` : "";
+  const what = `unknown type ${type} in ${format}`;
+  return new DamagedFile(`${whose}${what}. If the file is not corrupt, ${otherWay}`);
+}
+
+/** Returns the tags of the next key, if that is what the field has. */
+function readProperty(
+  input: RdbInput,
+  options: RdbOptions,
+  namespaces: Map<number, ExportedNamespace>,
+): readonly string[] | undefined {
+  const [field, value] = [String(input.string()), String(input.string())];
+  checkProperty(field, value, options);
+  if (field !== ownFields.tags && field !== ownFields.namespace) return undefined;
+  const malformed = (): DamagedFile => new DamagedFile(`malformed field ${field}`);
+  const areTexts = (all: readonly unknown[]): boolean =>
+    all.every((one) => typeof one === "string");
+  const parsed: unknown = JSON.parse(value);
+  if (field === ownFields.tags) {
+    if (Array.isArray(parsed) && areTexts(parsed)) return parsed;
+    throw malformed();
+  }
+  const { name, database, settings } = Object(parsed) as ExportedNamespace;
+  if (!Number.isInteger(database) || !settings || !areTexts([name, ...Object.values(settings)]))
+    throw malformed();
+  namespaces.set(database, { name, database, settings });
+  return undefined;
+}
+
 /** The base of an append-only file still has the keys that were changed or deleted since. */
-function checkProperty(input: RdbInput, { allowIncomplete }: RdbOptions): void {
-  const [name, value] = [String(input.string()), String(input.string())];
+function checkProperty(name: string, value: string, { allowIncomplete }: RdbOptions): void {
   if (allowIncomplete || !/^aof-(?:base|preamble)$/.test(name) || value === "0") return;
   const cause = "this is the base of an append-only file (AOF), which lacks all later changes";
   throw new DamagedFile(

@@ -1,7 +1,7 @@
 // Represents a key's content as the Redis commands that recreate it. Servers and RDB files are read
 // into this form in chunks, so that no key has to fit in the importer's memory.
 
-import type { Word } from "./connection.js";
+export type Word = Uint8Array | string | number;
 
 /** A command without its key: the name, and the words behind the key. */
 export type Part = readonly [name: string, ...words: Word[]];
@@ -9,6 +9,8 @@ export type Part = readonly [name: string, ...words: Word[]];
 export type KeyContent = {
   /** Milliseconds since 1970 on this machine's clock; undefined = it does not expire. */
   readonly expiresAt: number | undefined;
+  /** Only strings in an export of Holdfast have any. */
+  readonly tags?: readonly string[] | undefined;
   readonly parts: AsyncIterable<Part> | Iterable<Part>;
 };
 
@@ -50,8 +52,7 @@ export type Field = {
 };
 
 /** Commands that add the fields that have not expired. */
-export function* fieldParts(fields: readonly Field[]): Iterable<Part> {
-  const now = Date.now();
+export function* fieldParts(fields: readonly Field[], now: number): Iterable<Part> {
   const live = fields.filter(({ expiresAt = Number.POSITIVE_INFINITY }) => expiresAt > now);
   yield* inParts(
     "HSET",

@@ -1,9 +1,9 @@
 // Decodes a stream in an RDB file, with its consumer groups, consumers and pending entries.
 
-import type { Part } from "../key-content.js";
-import { type ConsumerGroup, type PendingEntry, StreamContent } from "../stream-content.js";
+import type { Part } from "./key-content.js";
 import { listpack } from "./packed-lists.js";
 import { DamagedFile, type RdbInput } from "./rdb-input.js";
+import { type ConsumerGroup, type PendingEntry, StreamContent } from "./stream-content.js";
 
 const isDeleted = 1;
 const hasFirstFields = 2;
@@ -84,7 +84,7 @@ function consumersIn(input: RdbInput, form: number): Pick<ConsumerGroup, "consum
       const id = rawId();
       const entry = delivered.get(id);
       if (entry === undefined) throw malformed();
-      pending.push({ consumer, id, ...entry, idleMs: Date.now() - entry.givenAt });
+      pending.push({ consumer, id, ...entry, idleMs: input.wall() - entry.givenAt });
     }
   }
   for (let left = input.length(); left > 0; left--) {

@@ -1,4 +1,4 @@
-// Random access to the bytes of an RDB file, which may be compressed, or of a DUMP payload.
+// Random access to the bytes of an RDB file, which may be compressed.
 
 import { randomUUID } from "node:crypto";
 import {
@@ -14,19 +14,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { createGunzip } from "node:zlib";
-import { messageOf } from "../connection.js";
-
-export type RdbSource = {
-  readonly size: number;
-  /** The range must lie within `size`. The result is never overwritten. */
-  read(offset: number, count: number): Buffer;
-};
+import type { RdbSource } from "../redis/rdb/rdb-input.js";
+import { messageOf } from "./connection.js";
 
 const gzipMagic = 0x1f8b;
-
-export function memorySource(bytes: Buffer): RdbSource {
-  return { size: bytes.length, read: (offset, count) => bytes.subarray(offset, offset + count) };
-}
 
 /** @throws {Error} when the file cannot be opened or decompressed */
 export async function fileSource(path: string): Promise<RdbSource & Disposable> {

@@ -1,8 +1,7 @@
 // Builds the commands that recreate a stream. XCLAIM only accepts entries that exist, so a pending
 // entry that was trimmed or deleted is added as a placeholder, claimed, and removed again.
 
-import type { Word } from "./connection.js";
-import { inParts, type Part } from "./key-content.js";
+import { inParts, type Part, type Word } from "./key-content.js";
 
 /** An entry that was delivered to a consumer and is not acknowledged. */
 export type PendingEntry = {

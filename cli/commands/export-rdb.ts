@@ -1,0 +1,86 @@
+// `cachectl export rdb`: writes the items of a cluster or of a data directory to an RDB file.
+
+import type { Command } from "commander";
+import type { ExportReport, RdbExport } from "../../src/exporter/rdb-export.js";
+import { slotCount } from "../../src/model/slot.js";
+import type { Context } from "../context.js";
+import { type ExitCode, exitCodes, UsageError } from "../exit-code.js";
+import { sizeText, table } from "../output/table.js";
+import { argument, type Call, choiceOption, type RegisterVerb } from "../verb.js";
+
+type Options = {
+  readonly fromData?: string;
+  readonly dialect?: "redis" | "valkey";
+  readonly allowIncomplete?: boolean;
+};
+
+export function addExportRdb(exporting: Command, register: RegisterVerb): void {
+  const rdb = exporting
+    .command("rdb")
+    .description("write items to an RDB file; repeat --namespace to choose some (default: all)")
+    .argument("<file>")
+    .option("--from-data <dir>", "read a stopped node's directory, or a journal that was set aside")
+    .option("--allow-incomplete", "with --from-data: export what is intact in damaged files")
+    .option(
+      "--dialect <server>",
+      "encoding of hash field TTLs: redis (default) or valkey",
+      choiceOption(["redis", "valkey"]),
+    );
+  register<Options>(rdb, exportRdb, { namespace: true });
+}
+
+async function exportRdb(context: Context, call: Call<Options>): Promise<ExitCode> {
+  const { options } = call;
+  const file = argument(call, 0);
+  if (file === "" || file === "-") throw new UsageError("the export needs the path of a file");
+  if (options.allowIncomplete && options.fromData === undefined) {
+    throw new UsageError("--allow-incomplete requires --from-data");
+  }
+  // The other commands should not have to load the cache engine.
+  const exporter = await import("../../src/exporter/rdb-export.js");
+  const interruption = new AbortController();
+  using progress = context.progress({ what: "exporting slots", total: slotCount });
+  using target = new exporter.RdbExport(file, {
+    namespaces: context.options.namespaces,
+    dialect: options.dialect === "valkey" ? "Valkey" : "Redis",
+    signal: interruption.signal,
+    onProgress: (slots, keys) => progress.update(Math.floor(slots), `${keys} keys`),
+  });
+  const work = fill(context, target, options).then(() => target.finish());
+  const report = await context
+    .stoppable(() => interruption.abort(), work)
+    .catch((error: unknown) => {
+      if (!interruption.signal.aborted) throw error;
+    });
+  progress[Symbol.dispose]();
+  if (report === undefined) {
+    context.note(`cachectl: interrupted; ${file} was not written`);
+    return exitCodes.failed;
+  }
+  return context.emit({ file, ...report }, () => reportText(file, report));
+}
+
+async function fill(context: Context, target: RdbExport, options: Options): Promise<void> {
+  if (options.fromData === undefined) {
+    const { exportCluster } = await import("../../src/exporter/from-cluster.js");
+    return exportCluster(await context.connected(), target);
+  }
+  const { DataExport } = await import("../../src/exporter/from-data.js");
+  return new DataExport(options.fromData, target, options.allowIncomplete === true).run();
+}
+
+function reportText(file: string, { namespaces, bytes, warnings }: ExportReport): string {
+  const rows = namespaces
+    .toSorted((a, b) => a.database - b.database)
+    .map(({ database, name, keys }) => [database, name, keys]);
+  const omissions = namespaces.flatMap(({ name, locks, damaged }) => [
+    ...(locks > 0 ? [`${name}: left out ${locks} locks and rate limits`] : []),
+    ...(damaged > 0 ? [`${name}: left out ${damaged} damaged collections`] : []),
+  ]);
+  return [
+    table([{ head: "DB" }, { head: "NAMESPACE" }, { head: "KEYS", align: "right" }], rows),
+    ...omissions,
+    ...warnings.map((warning) => `warning: ${warning}`),
+    `wrote ${file} (${sizeText(bytes)})`,
+  ].join("\n");
+}

@@ -1,0 +1,189 @@
+// Exports what a stopped node has on disk: its shutdown checkpoint, and its journal for the slots
+// that the checkpoint lacks. A folder of journal files that were set aside is read the same way.
+
+import { existsSync, statSync } from "node:fs";
+import { join } from "node:path";
+import { createCacheEngine } from "../cache/cache-engine.js";
+import type { ControlState } from "../control/state/control-state.js";
+import { Catalog, type Segment, slotsOf } from "../driver/journal/catalog.js";
+import { Replay } from "../driver/journal/replay.js";
+import { overlapOf, withoutRange } from "../driver/journal/slot-ranges.js";
+import { Scanner } from "../driver/journal/survey.js";
+import { settleTask, type Task } from "../driver/journal/task.js";
+import { lastStateIn } from "../driver/raft/recover-cluster.js";
+import { checkpointSummary } from "../driver/restart.js";
+import { CacheError } from "../model/cache-error.js";
+import type { Slot, StoreId } from "../model/ids.js";
+import { newNamespaceConfig } from "../model/namespace-config.js";
+import type { SlotRange } from "../model/shard-map.js";
+import { slotCount } from "../model/slot.js";
+import { openCheckpoints } from "../platform/checkpoint-file.js";
+import { JournalDirectory } from "../platform/journal-directory.js";
+import { demandUnlocked, openLogStore } from "../platform/level-log-store.js";
+import { nodeTimers } from "../platform/node-timers.js";
+import type { StoreError } from "../ports/log-store.js";
+import { CopyReader } from "../replication/copy-reader.js";
+import { looksOneSlot, type RdbExport, type ShardImage } from "./rdb-export.js";
+
+type Metadata = { readonly state: ControlState; readonly storeId: StoreId };
+
+export class DataExport {
+  readonly #directory: string;
+  readonly #target: RdbExport;
+  readonly #allowsDamage: boolean;
+  readonly #engine = createCacheEngine();
+  /** The slots that were not found yet. */
+  #open: SlotRange[] = [{ lo: 0 as Slot, hi: (slotCount - 1) as Slot }];
+  #slotsDone = 0;
+  #metadata: Metadata | undefined;
+
+  constructor(directory: string, target: RdbExport, allowsDamage: boolean) {
+    this.#directory = directory;
+    this.#target = target;
+    this.#allowsDamage = allowsDamage;
+  }
+
+  /** @throws {CacheError} if the directory is in use, is damaged, or has no items */
+  async run(): Promise<void> {
+    const directory = this.#directory;
+    if (!existsSync(directory) || !statSync(directory).isDirectory()) {
+      throw new CacheError("INVALID_ARGUMENT", `${directory} is not a directory`);
+    }
+    if (existsSync(join(directory, "raft"))) await this.#readMetadata();
+    await this.#readCheckpoint();
+    const checkpointed = this.#slotsDone;
+    await this.#readJournal();
+    const done = this.#slotsDone;
+    if (done === 0) {
+      throw new CacheError("NOT_FOUND", `${directory} has no usable checkpoint or journal`);
+    }
+    const { warnings } = this.#target;
+    if (done > checkpointed) warnings.add("a journal has only the durable namespaces");
+    if (done < slotCount) warnings.add(`${directory} has data of ${done} of ${slotCount} slots`);
+    this.#target.demandAllDeclared();
+  }
+
+  async #readMetadata(): Promise<void> {
+    await demandUnlocked(this.#directory).catch(({ message }: Error) => {
+      throw new CacheError("INVALID_ARGUMENT", `${message}; stop the node, or omit --from-data`);
+    });
+    try {
+      const { stored, storeId, close } = await openLogStore(this.#directory);
+      await close();
+      this.#metadata = { state: lastStateIn(stored).state, storeId };
+    } catch (error) {
+      this.#damaged(`cannot read the Raft log: ${(error as Error).message}`);
+    }
+    this.#target.declare([...(this.#metadata?.state.namespaces.values() ?? [])]);
+  }
+
+  /** Its shards are interleaved, so all of them are in memory at once, as they were in the node. */
+  async #readCheckpoint(): Promise<void> {
+    const checkpoint = await openCheckpoints(this.#directory);
+    if (checkpoint.damage !== undefined) this.#damaged(`the checkpoint: ${checkpoint.damage}`);
+    if (checkpoint.summary === undefined) return;
+    const { wall, copies } = checkpointSummary.decode(checkpoint.summary);
+    const { state, storeId } = this.#metadata ?? {};
+    const node = [...(state?.nodes.values() ?? [])].find((one) => one.storeId === storeId);
+    // A later process may have changed the data.
+    if (node !== undefined && node.incarnation > copies.incarnation) return;
+    const sealed = new Map(copies.copies.map((copy) => [copy.shard, copy]));
+    const images: ShardImage[] = [];
+    const reader = new CopyReader(
+      (shard) => (sealed.has(shard) ? this.#engine.open(shard) : undefined),
+      (store, { time, last, isPartial }) => {
+        if (isPartial) {
+          store.dropEvictableCollections();
+          this.#target.warnings.add("the checkpoint lacks some evictable items");
+        }
+        store.complete(last);
+        images.push({ store, slots: sealed.get(store.shard) as SlotRange, last, time, wall });
+      },
+      () => true,
+    );
+    const take = (part: Uint8Array): boolean => {
+      reader.take(part);
+      return !this.#target.options.signal.aborted;
+    };
+    const error = await new Promise<StoreError | undefined>((done) => checkpoint.read(take, done));
+    if (error !== undefined) this.#damaged(`the checkpoint: ${error.message}`);
+    reader.finish();
+    for (const image of images) await this.#add(image);
+  }
+
+  async #readJournal(): Promise<void> {
+    const own = join(this.#directory, "journal");
+    const files = new JournalDirectory(this.#directory, 0, existsSync(own) ? own : this.#directory);
+    const catalog = new Catalog(files, undefined);
+    await finished(catalog.load());
+    const storeId = this.#metadata?.storeId;
+    const segments = catalog
+      .newestFirst()
+      .filter(({ header }) => !header || !storeId || header.storeId === storeId);
+    const scanner = new Scanner(catalog);
+    // A part of a snapshot is the last resort, since it is no state that the shard ever had.
+    for (const isSalvaged of [false, true]) {
+      for (const segment of segments) {
+        for (const slots of this.#open.flatMap((one) => overlapOf(one, slotsOf(segment)) ?? [])) {
+          await this.#readSegment(segment, { slots, isSalvaged }, scanner, files);
+        }
+      }
+    }
+  }
+
+  async #readSegment(
+    { file }: Segment,
+    part: Pick<ShardImage, "slots" | "isSalvaged">,
+    scanner: Scanner,
+    files: JournalDirectory,
+  ): Promise<void> {
+    const verdict = await finished(scanner.judge(file, part.slots));
+    if (scanner.damage !== undefined) this.#damaged(scanner.damage);
+    const scan = scanner.scans.get(file);
+    if (scan?.position === undefined) return;
+    if (verdict === "broken" && scan.header.mode !== "off" && scanner.damage === undefined) {
+      this.#damaged(`journal file ${files.pathOf(file)} continues one that is missing`);
+    }
+    const isBroken = scan.damage !== undefined || verdict === "broken";
+    if (part.isSalvaged ? !isBroken || !this.#allowsDamage : verdict !== "usable") return;
+    const scans = part.isSalvaged ? new Map([[file, { ...scan, baseEndAt: 0 }]]) : scanner.scans;
+    const parts = { engine: this.#engine, files, timers: nodeTimers, isFull: () => false };
+    const replay = new Replay({ ...parts, scratch: { opened: 0 } }, scans);
+    const store = await finished(replay.storeOf({ file, bytes: scan.bytes, slots: part.slots }));
+    await this.#add({ store, ...part, ...scan.position });
+  }
+
+  async #add(image: ShardImage): Promise<void> {
+    const target = this.#target;
+    if (this.#metadata === undefined) this.#declareFrom(image);
+    await target.add(image);
+    this.#engine.drop(image.store.shard);
+    while (this.#engine.tidy());
+    this.#open = withoutRange(this.#open, image.slots);
+    this.#slotsDone += image.slots.hi + 1 - image.slots.lo;
+    target.options.onProgress(this.#slotsDone, target.keys);
+  }
+
+  /** Without the Raft log, only the settings that a shard needs are known. */
+  #declareFrom(image: ShardImage): void {
+    const target = this.#target;
+    for (const namespace of image.store.namespaces()) {
+      const { name, id } = namespace;
+      const oneSlot = target.names.includes(name) ? undefined : looksOneSlot(image, namespace);
+      if (oneSlot === undefined) continue;
+      const durable = image.store.durable.includes(id);
+      const config = { ...newNamespaceConfig, ...namespace.config, oneSlot, durable };
+      target.declare([{ name, config }]);
+      target.warnings.add("without a Raft log, database numbers are new and one_slot is inferred");
+    }
+  }
+
+  #damaged(what: string): void {
+    if (this.#allowsDamage) this.#target.warnings.add(`the export is incomplete: ${what}`);
+    else throw new CacheError("CORRUPT", `${what}; --allow-incomplete exports what is intact`);
+  }
+}
+
+function finished<T>(task: Task<T>): Promise<T> {
+  return new Promise((resolve, reject) => settleTask(task, resolve, reject));
+}

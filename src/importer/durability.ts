@@ -1,0 +1,28 @@
+// Warns when data that its source server kept on disk is imported into memory alone. The import does
+// not make its target durable itself, since that also turns eviction off.
+
+import type { CacheClient } from "../sdk/cache-client.js";
+import type { ImportOptions } from "./importer.js";
+import { oldAddressOf } from "./old-address.js";
+import { SourceCatalog } from "./source-catalog.js";
+
+export async function durabilityWarning(
+  cache: CacheClient,
+  source: ImportOptions,
+  targets: readonly string[],
+): Promise<string | undefined> {
+  const catalog = new SourceCatalog(oldAddressOf(source));
+  // A warning is no reason for the import to fail.
+  const [persistence, views] = await Promise.all([
+    catalog.persistence().catch(() => undefined),
+    cache.admin.namespaces().catch(() => []),
+  ]);
+  catalog.close();
+  const exposed = targets.filter((name) => !views.find((one) => one.name === name)?.config.durable);
+  if (persistence === undefined || exposed.length === 0) return undefined;
+  return (
+    `the source keeps its data in ${persistence}, but these namespaces are not durable and lose ` +
+    `it if all replicas crash: ${exposed.join(", ")}. To journal one, run ` +
+    "`cachectl namespace set NAME eviction=none write_concern=insync durable=true --wait`"
+  );
+}
