@@ -48,6 +48,7 @@ it("creates nothing until it is used, and shows its files to the next process", 
   files.remove(first);
   await eventually(() => expect(new JournalDirectory(data).list()).toEqual([second]));
   const next = new JournalDirectory(data, 0);
+  expect(await new Promise((done) => next.syncedBytes(second, done))).toBe(3);
   expect(next.bootId).toBe(files.bootId);
   const bytes = await new Promise((done) => next.read(second, { at: 1, length: 9 }, done));
   expect(bytes).toEqual(Uint8Array.of(2, 3));

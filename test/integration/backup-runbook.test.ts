@@ -1,0 +1,109 @@
+// Runs the commands of the backup page on a real node, then takes data out of its directory after a
+// shutdown, a crash, a loss of quorum, damage and a removal.
+import { execFile } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import { afterAll, beforeAll, expect, it } from "vitest";
+import { markRemoved } from "../../src/server/node/rejoin.js";
+import { launch, programs, type Said } from "../built-programs.js";
+import { cachectl } from "../cli/run-cachectl.js";
+import { codeBlocks, shellCommands } from "../docs/code-blocks.js";
+import { eventually } from "../eventually.js";
+import { home } from "../house/scratch.js";
+import { freePort } from "../support/port-block.js";
+
+const folder = mkdtempSync(join(tmpdir(), "holdfast-runbook-"));
+const saved = join(folder, "saved.rdb");
+let address: string;
+let node: Said | undefined;
+
+const attempt = (...words: string[]) =>
+  cachectl([...words, "--endpoints", address, "--timeout", "60s"]);
+async function run(...words: string[]): Promise<string> {
+  const { code, out, err } = await attempt(...words);
+  expect(code, err + out).toBe(0);
+  return out;
+}
+const shows = (pattern: RegExp, ...words: string[]) =>
+  eventually(async () => expect(await run(...words)).toMatch(pattern), 200);
+const exported = (data: string, ...more: string[]) =>
+  attempt("export", "rdb", saved, "--from-data", join(folder, data), ...more);
+
+async function stop(signal: NodeJS.Signals): Promise<void> {
+  if (node?.child.kill(signal)) await once(node.child, "exit");
+}
+
+async function start(...words: string[]): Promise<void> {
+  await stop("SIGKILL");
+  const flags = ["--listen", address, "--shards", "1", "--memory", "128mb", "--lease-ms", "1000"];
+  node = launch(programs.node, [...words, ...flags], folder);
+  await shows(/1 of 1 serving/, "status");
+}
+
+beforeAll(async () => {
+  address = `127.0.0.1:${await freePort()}`;
+  await start("--id", "n1", "--data", "first");
+  await run("namespace", "create", "sessions", "one_slot=true", "max_bytes=4mb", "--wait");
+  await run("set", "-n", "sessions", "user", "Ada");
+  await run("set", "page", "text");
+});
+afterAll(async () => {
+  await stop("SIGKILL");
+  rmSync(folder, { recursive: true, force: true });
+});
+
+it("backs up and restores a cluster as the page says", async () => {
+  const page = readFileSync(join(home, "docs/operations/backup-and-recovery.md"), "utf8");
+  for (const { line, output } of codeBlocks(page).flatMap(({ code }) => shellCommands(code))) {
+    const [program, ...words] = line.replace(" …", "").split(" ");
+    if (program === "holdfast") {
+      await start(...words);
+      await shows(/^healthy/, "health");
+      continue;
+    }
+    const args = [programs.cachectl, ...words, "--endpoints", address, "--timeout", "60s"];
+    expect((await promisify(execFile)(process.execPath, args, { cwd: folder })).stdout).toMatch(
+      output,
+    );
+  }
+  expect(await run("get", "page")).toContain("text");
+  expect(await run("get", "-n", "sessions", "user")).toContain("Ada");
+});
+
+it("exports the journal of a crashed node, and the checkpoint of a stopped one", async () => {
+  expect((await exported("first")).out).toMatch(/default +0\n1 +sessions +1\n/);
+  expect((await exported("restored")).err).toContain("stop the node");
+  await stop("SIGTERM");
+  expect((await exported("restored")).out).toMatch(/default +1\n1 +sessions +1\n/);
+});
+
+it("keeps the durable data of a surviving directory", async () => {
+  const paths = ["--from-snapshot", join(folder, "first"), "--data", join(folder, "third")];
+  await run("raft", "recover", ...paths, "--id", "n1");
+  await start("--id", "n1", "--data", "third");
+  await shows(/Ada/, "get", "-n", "sessions", "user");
+});
+
+it("sets a removed node's journal aside, and exports what is intact in it", async () => {
+  await run("set", "-n", "sessions", "last", "to be damaged");
+  await stop("SIGKILL");
+  markRemoved(join(folder, "third"));
+  await start("--id", "n1", "--data", "third", "--rejoin");
+  await shows(/--from-data \S+set-aside.*rm -r/s, "status");
+  await shows(/^healthy/, "health");
+  const kept = join("third/set-aside", readdirSync(join(folder, "third/set-aside"))[0] ?? "");
+  expect((await exported(kept)).out).toMatch(/sessions +2\n/);
+  for (const name of readdirSync(join(folder, kept))) {
+    const path = join(folder, kept, name);
+    writeFileSync(path, readFileSync(path, "latin1").replace("to be", "it is"), "latin1");
+  }
+  expect((await exported(kept)).err).toMatch(/journal is corrupt at byte \d+/);
+  expect((await exported(kept, "--allow-incomplete")).out).toMatch(/sessions +1\n/);
+  await run("import", saved);
+  expect(await run("get", "-n", "sessions", "user")).toContain("Ada");
+  rmSync(join(folder, kept), { recursive: true });
+  await eventually(async () => expect(await run("status")).not.toContain("set aside"), 200);
+});
