@@ -78,7 +78,8 @@ export class DiskWatch {
     const now = this.#ports.clock.now();
     const sync = this.#findHanging(now);
     if (sync === undefined) return this.journals?.problem;
-    return `has waited ${Math.round((now - sync.since) / 1000)} s for its disk to sync the ${sync.of}`;
+    const seconds = Math.round((now - sync.since) / 1000);
+    return `has waited ${seconds} s for its disk to sync the ${sync.of}`;
   }
 
   /** The age of the oldest write that a power cut would lose. */

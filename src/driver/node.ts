@@ -152,7 +152,6 @@ export class NodeDriver {
       sealed: () => this.#restart.copiesOf(this.state.clusterId),
     });
     this.#goOn(now);
-    this.#listen();
   }
 
   /** The restored state counts, too: the timing and the leader's waits depend on it. */
@@ -160,6 +159,7 @@ export class NodeDriver {
     const { state } = this;
     this.#pacing.retime(state);
     this.#leaderDriver.applied(state, state, now);
+    this.#listen();
   }
 
   #newTicker(): Ticker {

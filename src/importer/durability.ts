@@ -1,4 +1,4 @@
-// Warns when data that its source server kept on disk is imported into memory alone. The import does
+// Warns when data that its source kept on disk is imported into memory alone. The import does
 // not make its target durable itself, since that also turns eviction off.
 
 import type { CacheClient } from "../sdk/cache-client.js";

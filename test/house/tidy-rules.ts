@@ -33,6 +33,7 @@ export const floors = {
     "adapters",
     "origin",
     "importer",
+    "exporter",
     "purge",
     "link",
     "kubernetes",

@@ -78,7 +78,7 @@ it.each(servers)("writes field TTLs in the dialect of $name", async ({ program, 
   expect(await times).toEqual([-1, at, at + 7]);
 });
 
-it("restores namespaces, tags and the absence of a TTL, but no locks", async () => {
+it("restores namespaces, tags and the absence of a TTL, but no rate limits", async () => {
   await run(
     "namespace",
     "create",
@@ -88,25 +88,16 @@ it("restores namespaces, tags and the absence of a TTL, but no locks", async () 
     "max_bytes=4mb",
     "--wait",
   );
-  await run(
-    "namespace",
-    "create",
-    "locks",
-    "eviction=none",
-    "write_concern=insync",
-    "max_bytes=1mb",
-    "--wait",
-  );
+  await run("namespace", "create", "limits", "max_bytes=1mb", "--wait");
   await using cache = await connect({ endpoints: [node.endpoint], timeoutMs: 60_000 });
   const pages = node.client({ db: 2 });
   await pages.call("HOLDFAST.SET", "home", "text", "TAGS", "product:7");
   await pages.persist("home");
   await pages.call("HOLDFAST.SET", "outdated", "text", "TAGS", "old");
   await run("invalidate", "-n", "pages", "--tag", "old");
-  const shown = await cache.namespace("locks").lock("invoice", { ttl: "10m" }, () => {
-    return run("export", "rdb", file, "-n", "pages", "-n", "locks");
-  });
-  expect(shown).toMatch(/KEYS\n1 +locks +0\n2 +pages +1\nlocks: left out 1 locks/);
+  await cache.namespace("limits").limit("login", { max: 5, per: "1h" });
+  const shown = await run("export", "rdb", file, "-n", "pages", "-n", "limits");
+  expect(shown).toMatch(/KEYS\n1 +limits +0\n2 +pages +1\nlimits: left out 1 /);
   const { config } = await cache.admin.namespace("pages");
   await cache.admin.deleteNamespace("pages");
   await run("import", file);

@@ -56,7 +56,7 @@ export function sourceOf(cluster: Cluster, shard: Shard): Source {
   return best === undefined ? { kind: "empty" } : { kind: "restore", offer: best };
 }
 
-/** Whether every member of the recovery set has shown a sound journal that has no more than this. */
+/** Whether every member of the recovery set has a sound journal with no more than this one. */
 export function isConfirmed({ recoverySet = [], recovery }: Shard, chosen: Offer): boolean {
   return recoverySet.every(({ node }) => {
     const offer = recovery?.offers.find(({ by }) => by.node === node);

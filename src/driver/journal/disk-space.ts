@@ -1,4 +1,4 @@
-// Budgets the disk space of a node's journals (PROTOCOL §21). Growth stops while there is still room
+// Budgets the disk space of a node's journals (PROTOCOL §21). Growth stops while there is room
 // to journal deletions and to rewrite the largest shard, which is how space comes back and what a
 // restart needs.
 

@@ -13,10 +13,11 @@ export function listpack(bytes: Buffer): Buffer[] {
     while (bytes.readUInt8(at) !== endMark) {
       const [entry, size] = listpackEntry(bytes, at);
       entries.push(entry);
-      // Each entry ends with its own size, seven bits in a byte.
-      const sizeBytes =
-        1 + [127, 16_382, 2_097_150, 268_435_454].filter((max) => size > max).length;
-      at += size + sizeBytes;
+      // Each entry ends with its own size, seven bits in a byte. If all of those bits are set,
+      // Redis 7 writes a zero in front, and later servers do not.
+      at += size;
+      if (bytes.readUInt8(at) === 0) at++;
+      at += Math.ceil((32 - Math.clz32(size)) / 7);
     }
     return entries;
   });

@@ -91,7 +91,7 @@ function writeGroup(output: RdbOutput, { name, lastId, entriesRead }: Group, gro
 
 const listpackHead = new Uint8Array(6);
 /** The element sizes from which the trailing size takes one more byte. */
-const backLengthSteps = [128, 16_383, 2_097_151, 268_435_455];
+const backLengthSteps = [2 ** 7, 2 ** 14, 2 ** 21, 2 ** 28];
 
 class Listpack {
   readonly #writer = new Writer(4096).raw(listpackHead);

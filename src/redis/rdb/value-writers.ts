@@ -1,4 +1,4 @@
-// Encodes collections as RDB values. It uses the plain encodings, which every server reads and packs
+// Encodes collections as RDB values in the plain encodings, which every server reads and packs
 // by its own settings. Only hashes with expiring fields differ between Redis and Valkey.
 
 import { bytesOf, textOf } from "../types/args.js";

@@ -153,15 +153,14 @@ async function compose(
   const redis = redisListener(config, services, { node, startUp, guard, bounds, tls, logger });
   steps.subscribers = (audience) => redis.services.pubsub.subscribers(audience);
   const inspector = new ItemInspector({ ...services, data: redis.services.data });
-  const exports = new ShardExports(node);
-  const rejections = () => redis.rejections();
+  const local = { exports: new ShardExports(node), rejections: () => redis.rejections() };
   const grpc = new GrpcServer({
     context: { clock: systemClock, logger, guard, bounds },
     transport,
     cache: { keys: data.keys, region: config.region, map: () => node.map() },
     services,
     topology: topologyOf(node),
-    admin: { ...backend, inspector, exports, rejections, reload: () => reload.run() },
+    admin: { ...backend, ...local, inspector, reload: () => reload.run() },
     origins,
     imports: { gate: data.imports, redis },
     relay: relayOf(node, config, tls?.material),
@@ -177,9 +176,7 @@ async function compose(
   if (config.http !== "")
     await http.listen(config.http, tls && ((hear) => tls.doors.secured(hear)));
   const endRetries = await openRedisListeners(redis, config, logger);
-  node.onTick(() =>
-    grpc.health.set(notReady(node, startUp) === undefined ? "SERVING" : "NOT_SERVING"),
-  );
+  node.onTick(() => grpc.health.set(notReady(node, startUp) ? "NOT_SERVING" : "SERVING"));
   node.start();
   const unwatch = watchDescriptors(logger);
   const endPatience = adaptLeases(node, backend.admin, systemClock);

@@ -1,4 +1,4 @@
-// The node's side of `cachectl export rdb`. The caller pulls a scan of a shard, interleaved with the
+// The node's side of `cachectl export rdb`. The caller pulls a shard's scan, interleaved with the
 // records that were applied meanwhile, and replays both as a new replica would. So it ends up with
 // the shard as of the last chunk, while the node only buffers the records between two requests.
 
