@@ -177,10 +177,11 @@ export class ShardJournal implements CopyJournal {
     const { store } = this.#copy();
     const writer = this.#writer;
     const isShort = this.#parts.space.isLow && (this.#wantedMode() ?? "off") !== "off";
+    // Every time, since a split or a refill replaces the store's state.
+    // ⚑ full-disk-stops-growth
+    store.setDiskFull(isShort);
     if (isShort !== this.isShortOfSpace) {
       this.isShortOfSpace = isShort;
-      // ⚑ full-disk-stops-growth
-      store.setDiskFull(isShort);
       this.#onChange();
     }
     if (!isShort || writer === undefined) return;

@@ -53,7 +53,7 @@ function labelsOf(name: string): string[] {
 }
 
 function typeOf(name: string): string {
-  if (/_(?:request|raft_sync)_seconds$/.test(name)) return "histogram";
+  if (/_(?:request|sync)_seconds$/.test(name)) return "histogram";
   return name.endsWith("_total") ? "counter" : "gauge";
 }
 
