@@ -1,8 +1,8 @@
 // Lists the databases of a source server, even if an ACL or a managed service withholds INFO.
 
 import { CacheError } from "../model/cache-error.js";
-import { errorIn } from "../resp/reply-parser.js";
-import { type Connection, contentOf, messageOf, textOf } from "./connection.js";
+import { errorIn, parseReply } from "../resp/reply-parser.js";
+import { type Connection, contentOf, listOf, messageOf, textOf } from "./connection.js";
 import { type OldAddress, oldDial } from "./old-address.js";
 
 /** Redis has so many databases by default, and the cluster creates so many on demand. */
@@ -43,8 +43,8 @@ export class SourceCatalog {
   persistence(): Promise<string | undefined> {
     return this.#with(async (connection) => {
       if (/^aof_enabled:1/m.test(textOf(await connection.send(["INFO"])))) return "an AOF";
-      const save = await connection.send(["CONFIG", "GET", "save"]);
-      return Array.isArray(save) && /\d/.test(textOf(save[1] ?? null)) ? "snapshots" : undefined;
+      const [, save] = listOf(parseReply(await connection.send(["CONFIG", "GET", "save"])));
+      return textOf(save) === "" ? undefined : "snapshots";
     });
   }
 
