@@ -129,8 +129,6 @@ const offer = struct({
   isExact: flag,
   /** Whether the node cannot read or replay it at present. */
   isFailed: flag,
-  /** Why it has failed, or else where the journal is damaged. */
-  problem: lackable(since(5, optional(text()), undefined), undefined),
 });
 export type Offer = ValueOf<typeof offer>;
 
@@ -144,8 +142,16 @@ const recovery = struct({
   isOverdue: flag,
   /** Whether an operator has given up on the missing members. */
   isForced: flag,
-  /** Set once an exact offer no longer waits to be compared with those of other members. */
-  isComparisonOver: lackable(since(5, optional(flag), undefined), undefined),
+});
+
+/** More about a recovery, whose own type is part of the client library's released interface. */
+const recoveryNotes = struct({
+  /** As in the recovery. They are void in any other. */
+  since: counter<Epoch>(),
+  /** Why a node's offer has failed, or else where its journal is damaged. */
+  problems: list(struct({ node: text<NodeId>(), problem: text() })),
+  /** Whether an exact offer no longer waits to be compared with those of other members. */
+  isComparisonOver: flag,
 });
 
 /** Sequences that a recovery may have left out. Journals that end between them are set aside. */
@@ -229,6 +235,7 @@ export const shard = struct({
   recovery: lackable(since(4, optional(recovery), undefined), undefined),
   /** The last cold start that began with recovered data. */
   restored: lackable(since(4, optional(restoration), undefined), undefined),
+  recoveryNotes: lackable(since(5, optional(recoveryNotes), undefined), undefined),
   /** Oldest first; undefined = none. */
   gaps: lackable(since(5, optional(list(recoveryGap)), undefined), undefined),
 });

@@ -67,7 +67,12 @@ it.skipIf(isMissing)("runs every query of the board and every alert", async () =
       if ((await ask(expr)).length > 0) firing.push(alert);
     }
     // A node alone has one copy of everything. How busy this machine is does not matter here.
-    const busy = ["HoldfastSlowDisk", "HoldfastSlowJournal", "HoldfastOverloaded", "HoldfastSlowNode"];
+    const busy = [
+      "HoldfastSlowDisk",
+      "HoldfastSlowJournal",
+      "HoldfastOverloaded",
+      "HoldfastSlowNode",
+    ];
     expect(firing.filter((name) => !busy.includes(name))).toEqual(["HoldfastCopiesMissing"]);
   } finally {
     prometheus.kill("SIGKILL");

@@ -18,9 +18,9 @@ import {
 import type { Draft } from "../state/draft.js";
 import { durableNamespaces, hasItemsIn } from "../state/durable-namespaces.js";
 import { checkedRecoverySince, withGap } from "../state/recovery-gaps.js";
-import { isConfirmed, sourceOf } from "../state/recovery-source.js";
+import { isConfirmed, notesOf, sourceOf } from "../state/recovery-source.js";
 import { isCurrent } from "../state/registry.js";
-import type { CommandResult, MakeOffers, RecoverNamespace, Restore } from "./command.js";
+import type { CommandResult, MakeOffers, OfferItem, RecoverNamespace, Restore } from "./command.js";
 import { withLockWait } from "./lock-waits.js";
 import { Batch, conflict, done, refused } from "./outcome.js";
 import { recoveryMember } from "./recovery-sets.js";
@@ -30,29 +30,40 @@ export function applyOffers(draft: Draft, { by, items }: MakeOffers): CommandRes
   if (!isCurrent(draft.nodes, by)) return refused(draft, "CONFLICT", `${memberText(by)} is stale`);
   const batch = new Batch(draft);
   for (const { shard: id, since, isIntact, isOverdue, ...contents } of items) {
-    const { last, isWhole, lacking, isFailed, problem } = contents;
+    const { last, isWhole, lacking, isFailed } = contents;
     batch.shard(id, (shard) => {
       const { recovery } = shard;
       if (recovery?.since !== since) return conflict(`shard ${id} is not closed since ${since}`);
       const member = membershipOf(draft, shard, by);
       // ⚑ exact-needs-membership
       const isExact = isIntact && member !== undefined && last >= member.floor;
-      const offer = { by, last, isWhole, lacking, isExact, isFailed, problem };
+      const offer = { by, last, isWhole, lacking, isExact, isFailed };
       // A repeated offer keeps its place, which breaks ties.
       const at = recovery.offers.findIndex((one) => one.by.node === by.node);
       const offers = at < 0 ? [...recovery.offers, offer] : recovery.offers.with(at, offer);
-      const isComparisonOver = recovery.isComparisonOver ?? contents.isComparisonOver;
-      const next = {
-        ...recovery,
-        offers,
-        isComparisonOver,
-        isOverdue: recovery.isOverdue || isOverdue,
-      };
-      draft.putShard({ ...shard, recovery: next });
+      const next = { ...recovery, offers, isOverdue: recovery.isOverdue || isOverdue };
+      const recoveryNotes = notesAfter(shard, by, { since, ...contents });
+      draft.putShard({ ...shard, recovery: next, recoveryNotes });
       return undefined;
     });
   }
   return batch.result();
+}
+
+/** undefined = there is nothing to note, as in all older cluster versions. */
+function notesAfter(
+  shard: Shard,
+  { node }: Member,
+  item: Pick<OfferItem, "since" | "problem" | "isComparisonOver">,
+): Shard["recoveryNotes"] {
+  const { since, problem } = item;
+  const notes = notesOf(shard);
+  const problems = notes?.problems.filter((one) => one.node !== node) ?? [];
+  if (problem !== undefined) problems.push({ node, problem });
+  const isComparisonOver = notes?.isComparisonOver === true || item.isComparisonOver === true;
+  return isComparisonOver || problems.length > 0
+    ? { since, problems, isComparisonOver }
+    : undefined;
 }
 
 function membershipOf(draft: Draft, shard: Shard, by: Member): RecoveryMember | undefined {
@@ -104,6 +115,7 @@ function restore(draft: Draft, shard: Shard, offer: Offer): void {
     inSync: [by],
     staleEpoch: undefined,
     recovery: undefined,
+    recoveryNotes: undefined,
     recoverySet: [{ ...member, floor }],
     restored: { epoch, since: recovery.since, by, start: firstSequence(next.ordinal), namespaces },
   };

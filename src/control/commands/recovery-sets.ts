@@ -59,7 +59,8 @@ function settled(draft: Draft, shard: Shard, earlier: Shard | undefined): Shard 
 
 /** The shard goes on without any of its journals. */
 function restarted(draft: Draft, shard: Shard): Shard {
-  return withGap(draft, { ...shard, recovery: undefined, recoverySet: undefined }, noSequence);
+  const ended = { recovery: undefined, recoveryNotes: undefined, recoverySet: undefined };
+  return withGap(draft, { ...shard, ...ended }, noSequence);
 }
 
 function recordTotalLoss(draft: Draft, { id, epoch }: Shard): void {

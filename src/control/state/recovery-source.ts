@@ -3,11 +3,13 @@
 // agree.
 
 import type { NodeId } from "../../model/ids.js";
-import type { Offer, Shard } from "../../model/shard-map.js";
+import type { Offer as PlainOffer, Shard } from "../../model/shard-map.js";
 import type { ControlState } from "./control-state.js";
 import { hasItemsIn } from "./durable-namespaces.js";
 import { checkedRecoverySince } from "./recovery-gaps.js";
 import { isEligible, memberOf } from "./registry.js";
+
+type Offer = PlainOffer & { readonly problem: string | undefined };
 
 export type Source =
   | { readonly kind: "restore"; readonly offer: Offer }
@@ -32,7 +34,7 @@ export function sourceOf(cluster: Cluster, shard: Shard): Source {
   if (exact !== undefined) {
     // A journal that was put back from a backup looks exact. Only another one can refute that.
     // ⚑ exact-offers-are-compared
-    const waits = compares && !recovery.isComparisonOver && !recovery.isOverdue;
+    const waits = compares && !notesOf(shard)?.isComparisonOver && !recovery.isOverdue;
     const members = waits ? awaited.filter((node) => isMember(shard, node)) : [];
     if (members.length > 0) return { kind: "wait", nodes: members };
     return { kind: "restore", offer: exact };
@@ -57,15 +59,26 @@ export function sourceOf(cluster: Cluster, shard: Shard): Source {
 }
 
 /** Whether every member of the recovery set has a sound journal with no more than this one. */
-export function isConfirmed({ recoverySet = [], recovery }: Shard, chosen: Offer): boolean {
-  return recoverySet.every(({ node }) => {
-    const offer = recovery?.offers.find(({ by }) => by.node === node);
+export function isConfirmed(shard: Shard, chosen: PlainOffer): boolean {
+  return (shard.recoverySet ?? []).every(({ node }) => {
+    const offer = offersOf(shard).find(({ by }) => by.node === node);
     return offer !== undefined && isSound(offer) && offer.last <= chosen.last;
   });
 }
 
-function answersOf({ nodes }: Cluster, { recovery }: Shard): Offer[] {
-  return recovery?.offers.filter(({ by }) => isEligible(nodes, by)) ?? [];
+export function notesOf({ recovery, recoveryNotes }: Shard): Shard["recoveryNotes"] {
+  return recoveryNotes?.since === recovery?.since ? recoveryNotes : undefined;
+}
+
+export function offersOf(shard: Shard): Offer[] {
+  const problems = notesOf(shard)?.problems;
+  return (shard.recovery?.offers ?? []).map((offer) => {
+    return { problem: problems?.find(({ node }) => node === offer.by.node)?.problem, ...offer };
+  });
+}
+
+function answersOf({ nodes }: Cluster, shard: Shard): Offer[] {
+  return offersOf(shard).filter(({ by }) => isEligible(nodes, by));
 }
 
 /** Members that may yet return, and nodes that cannot read or replay their journals at present. */

@@ -7,7 +7,7 @@ import type { Command, OfferItem } from "../../control/commands/command.js";
 import type { ControlState } from "../../control/state/control-state.js";
 import { durableNamespaces } from "../../control/state/durable-namespaces.js";
 import { checkedRecoverySince } from "../../control/state/recovery-gaps.js";
-import { sourceOf } from "../../control/state/recovery-source.js";
+import { notesOf, offersOf, sourceOf } from "../../control/state/recovery-source.js";
 import type { Epoch, Sequence, ShardId, ShardTime } from "../../model/ids.js";
 import { noSequence } from "../../model/sequence.js";
 import { type Member, type Shard, sameMember } from "../../model/shard-map.js";
@@ -160,7 +160,8 @@ export class Recoveries {
     this.#attempts.clear();
   }
 
-  #missingOffer({ id, recovery }: Shard, attempt: Attempt, now: Instant): OfferItem | undefined {
+  #missingOffer(shard: Shard, attempt: Attempt, now: Instant): OfferItem | undefined {
+    const { id, recovery } = shard;
     const { since, phase, survey, seenAt } = attempt;
     const isFailed = phase === "failed";
     if (recovery === undefined || (survey === undefined && !isFailed)) return undefined;
@@ -168,12 +169,12 @@ export class Recoveries {
     const { recoveryTimeoutMs } = settings;
     // ⚑ recovery-waits-for-timeout
     const isOverdue = recoveryTimeoutMs > 0 && now >= after(seenAt, recoveryTimeoutMs);
-    const known = recovery.offers.find(({ by }) => sameMember(by, this.#parts.self));
+    const known = offersOf(shard).find(({ by }) => sameMember(by, this.#parts.self));
     const isChecked = clusterVersion >= checkedRecoverySince;
     const isComparisonOver = (isChecked && now >= after(seenAt, comparisonMs)) || undefined;
     const problem = isChecked ? problemOf(attempt) : undefined;
     const isLater =
-      (isOverdue && !recovery.isOverdue) || (isComparisonOver && !recovery.isComparisonOver);
+      (isOverdue && !recovery.isOverdue) || (isComparisonOver && !notesOf(shard)?.isComparisonOver);
     if (known?.isFailed === isFailed && known.problem === problem && !isLater) return undefined;
     const { pieces = [], isWhole = false, lacking = [], isIntact = false } = survey ?? {};
     const lasts = pieces.map(({ last }) => last);
