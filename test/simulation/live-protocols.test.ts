@@ -14,13 +14,24 @@ const clustersMax = 3;
 /** Apart from the ports of other tests' clusters. */
 const basePort = 22_000;
 
-const seeds = [...new Set(expectedFailures.map(({ witness: [seed] }) => seed))];
+/** The witnesses of fixed bugs, which get one round each. */
+const regressions = new Map<number, readonly FaultName[]>([
+  [24, ["flipped-bit"]],
+  [1761, ["hung-disk"]],
+]);
+
+const witnessSeeds = expectedFailures.map(({ witness: [seed] }) => seed);
+const seeds = [...new Set([...regressions.keys(), ...witnessSeeds])];
 
 it.concurrent.for(seeds)("finds exactly the expected failures in seed %i", async (seed, test) => {
   const tally = new WitnessTally(expectedFailures.filter(({ witness }) => witness[0] === seed));
-  const plan = protocolPlanOf(seed, tally.undecided());
+  const fixed = regressions.get(seed) ?? [];
+  const plan = protocolPlanOf(seed, [...fixed, ...tally.undecided()]);
   const deadline = performance.now() + startMsMax;
   function* faults(): Generator<FaultName> {
+    while (tally.rounds < fixed.length && performance.now() < deadline) {
+      yield* fixed.slice(tally.rounds, tally.rounds + 1);
+    }
     while (tally.undecided().length > 0 && performance.now() < deadline) {
       yield* tally.undecided().slice(0, 1);
     }
