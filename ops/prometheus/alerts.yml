@@ -134,7 +134,7 @@ groups:
           summary: "{{ $labels.instance }} is overloaded (high event loop lag)"
           runbook: Check for hot keys (`cachectl hotkeys`), then add a node or give this one more CPU.
       - alert: HoldfastSlowNode
-        expr: holdfast_delay_seconds{kind="event_loop"} >= 0.04 and holdfast_delay_seconds{kind="event_loop"} >= on (job) group_left 5 * min by (job) (holdfast_delay_seconds{kind="event_loop"})
+        expr: holdfast_delay_seconds{kind="event_loop"} >= 0.025 and holdfast_delay_seconds{kind="event_loop"} >= on (job) group_left 5 * min by (job) (holdfast_delay_seconds{kind="event_loop"})
         labels: { severity: warning }
         annotations:
           summary: "The event loop of {{ $labels.instance }} lags {{ $value | humanizeDuration }}, far more than its peers'"

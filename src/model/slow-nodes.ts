@@ -16,7 +16,7 @@ export type NodeDelays = {
 type Finding = { readonly text: string; readonly isGrave: boolean };
 
 /** A node is slow from this event loop delay on, if that is so many times its peers' median. */
-const slow = { fromMs: 40, times: 5, graveFromMs: 200 };
+const slow = { fromMs: 25, times: 5, graveFromMs: 200 };
 const queuedFromMs = 1000;
 
 export function slowNodeProblems(delays: readonly NodeDelays[]): Finding[] {
