@@ -13,6 +13,8 @@ import type { LeaderView } from "./roster.js";
 export type Absent = {
   /** Their replicas do not count any more. */
   readonly lost: ReadonlySet<NodeId>;
+  /** Those of them that failed less than `return_wait` ago, and were not drained. */
+  readonly mayReturn: ReadonlySet<NodeId>;
   /** About to end, or away, and expected back. */
   readonly awaited: ReadonlySet<NodeId>;
   /** All that are about to end, or away since a short while, for whatever reason. */
@@ -55,6 +57,7 @@ export class Absences {
   at({ state, roster, time }: LeaderView): Absent {
     const { restoreAfterMs, returnWaitMs } = state.settings;
     const [lost, awaited, away] = [new Set<NodeId>(), new Set<NodeId>(), new Set<NodeId>()];
+    const mayReturn = new Set<NodeId>();
     const seen = new Set<string>();
     for (const { record, member, live, heartbeat, missing } of roster.all) {
       if (record.state === "GONE") lost.add(record.id);
@@ -76,9 +79,10 @@ export class Absences {
       if (isRecent && isAway) away.add(record.id);
       if (isRecent && isAwaited(record)) awaited.add(record.id);
       else if (!live && time.hasCome(after(since, restoreAfterMs))) lost.add(record.id);
+      if (isRecent && lost.has(record.id) && !record.drained) mayReturn.add(record.id);
     }
     for (const name of this.#since.keys()) if (!seen.has(name)) this.#since.delete(name);
-    return { lost, awaited, away };
+    return { lost, mayReturn, awaited, away };
   }
 }
 

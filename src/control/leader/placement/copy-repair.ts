@@ -66,12 +66,10 @@ export class CopyRepair {
   /** Adds copies to shards that lack some, on nodes that have none of that shard. */
   #joins(cluster: LeaderView, book: ProposalBook, absent: Absent): readonly CopyChange[] {
     const { state, roster } = cluster;
-    const { lost, awaited } = absent;
+    const { lost, mayReturn, awaited } = absent;
     const all = new Set([...lost, ...awaited]);
-    const gone = new Set(
-      [...lost].filter((node) => !absent.away.has(node) || state.nodes.get(node)?.drained),
-    );
-    const needs = awaited.size === 0 && gone.size === lost.size ? undefined : needsOf(state);
+    const gone = new Set([...lost].filter((node) => !mayReturn.has(node)));
+    const needs = awaited.size + mayReturn.size === 0 ? undefined : needsOf(state);
     const hasEnough = (shard: Shard): boolean =>
       needs !== undefined && mayWait(shard, { needs, absent }, state);
     const lacking = { short: [] as Shard[], urgent: [] as Shard[], stranded: [] as Shard[] };
@@ -98,8 +96,16 @@ export class CopyRepair {
     const draining = [...state.nodes.values()].filter((node) => node.state === "DRAINING");
     const canWait = (shard: Shard): boolean =>
       hasEnough(shard) && this.#sitesLacking(shard, gone, state).length === 0;
+    // The shards of a node that is yet to be fenced, and those that are changing, come later.
+    const areMoreDue = [...mayReturn].some(
+      (id) =>
+        state.nodes.get(id)?.state !== "FENCED" ||
+        state.shards.some(
+          (shard) => book.isShardBusy(shard.id) && copiesOf(shard).some(({ node }) => node === id),
+        ),
+    );
     const plans = [
-      ...affordablePlans(plan(lacking.short, lost), canWait, cluster),
+      ...affordablePlans(plan(lacking.short, lost), canWait, areMoreDue, cluster),
       ...plan(lacking.urgent, all),
       ...plan(lacking.stranded, new Set([...all, ...draining.map(({ id }) => id)])),
     ];

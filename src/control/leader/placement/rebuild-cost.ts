@@ -14,10 +14,12 @@ const recheckMs: Duration = 1000;
 /**
  * The plans to start now: all if they fit into free memory, otherwise those that cannot wait.
  * @param canWait whether the shard's absent replicas may return, and it can do without them so long
+ * @param areMoreDue whether these are only some of the missing replicas
  */
 export function affordablePlans(
   plans: readonly CopyPlan[],
   canWait: (shard: Shard) => boolean,
+  areMoreDue: boolean,
   { roster, time, state }: LeaderView,
 ): readonly CopyPlan[] {
   if (plans.length === 0) return plans;
@@ -38,7 +40,7 @@ export function affordablePlans(
     for (const { node } of join) free.set(node, (free.get(node) ?? 0) - bytes);
   }
   // ⚑ rebuild-evicts-nothing
-  if ([...free.values()].every((bytes) => bytes >= 0)) return plans;
+  if (!areMoreDue && [...free.values()].every((bytes) => bytes >= 0)) return plans;
   time.hasCome(after(time.now, recheckMs));
   return plans.filter(({ shard }) => {
     // ⚑ unevictable-is-rebuilt-at-once
