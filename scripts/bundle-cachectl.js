@@ -35,7 +35,8 @@ export async function bundleCachectl(root, folder) {
     target: "node20",
     supported: { "dynamic-import": false },
     define: { "import.meta.url": "moduleUrl" },
-    external: ["yaml", "@opentelemetry/api"],
+    // LevelDB finds its native library by the path of its own files.
+    external: ["yaml", "level", "@opentelemetry/api"],
     plugins: [withoutUnused],
     legalComments: "none",
     metafile: true,

@@ -74,7 +74,10 @@ it("backs up and restores a cluster as the page says", async () => {
 });
 
 it("exports the journal of a crashed node, and the checkpoint of a stopped one", async () => {
-  expect((await exported("first")).out).toMatch(/default +0\n1 +sessions +1\n/);
+  // The bundled program, which has to load LevelDB for this.
+  const args = [programs.cachectl, "export", "rdb", saved, "--from-data", join(folder, "first")];
+  const { stdout } = await promisify(execFile)(process.execPath, args);
+  expect(stdout).toMatch(/default +0\n1 +sessions +1\n/);
   expect((await exported("restored")).err).toContain("stop the node");
   await stop("SIGTERM");
   expect((await exported("restored")).out).toMatch(/default +1\n1 +sessions +1\n/);
