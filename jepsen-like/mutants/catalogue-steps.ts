@@ -100,7 +100,7 @@ export const stepMutants: readonly Mutant[] = [
     name: "near-cache-hears-half-a-step",
     rule: "§16 near caches hear of all changes of a step at once",
     at: "near-hears-whole-step",
-    change: replaced("recordsIn(record)", "[record]"),
+    change: replaced("recordsIn(", "Array.of("),
     test: "test/service/subscriptions.test.ts",
   },
 ];
