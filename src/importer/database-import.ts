@@ -23,6 +23,8 @@ export type DatabaseImportParts = {
   readonly old: RedisServer;
   readonly source: string;
   readonly database: number;
+  /** The databases that the operator named; undefined = all are migrated. */
+  readonly chosen: readonly number[] | undefined;
   /** Looks for new databases, and returns why one of them cannot be migrated. */
   readonly checkDatabases: () => Promise<string | undefined>;
   readonly term: number;
@@ -155,7 +157,7 @@ export class DatabaseImport {
     this.#scriptProblem = copier.isForward
       ? await this.#parts.board.scriptProblem(name)
       : undefined;
-    facts.oldClients = await oldClientsOf(this.#parts.old);
+    facts.oldClients = await oldClientsOf(this.#parts.old, this.#parts.chosen);
     // The cluster's own count would read small namespaces whole.
     facts.keys = this.#isSwitched() ? await this.#itemCount() : await sides.from.count();
     for (let turn = 0; turn < comparedAtOnce; turn++) {
@@ -245,7 +247,9 @@ export class DatabaseImport {
       if (config.nearAllowed) return undefined;
       return "changes to the namespace cannot be tracked with near_allowed=false";
     }
-    const clients = (await oldClientsOf(this.#parts.old))?.slice(0, examplesMax).join(", ");
+    const clients = (await oldClientsOf(this.#parts.old, this.#parts.chosen))
+      ?.slice(0, examplesMax)
+      .join(", ");
     if (clients) return `clients are still using the source server directly: ${clients}`;
     return this.#parts.board.scriptProblem(name);
   }

@@ -41,12 +41,12 @@ export class Enrollment {
   reserved: readonly string[] = [];
   /** Why a database that is in use may be missing from the migration. */
   problem: string | undefined;
+  readonly chosen: readonly number[] | undefined;
   readonly #old: OldAddress;
   readonly #choice: DatabaseChoice;
   readonly #parts: EnrollmentParts;
   readonly #board: Board;
   readonly #catalog: SourceCatalog;
-  readonly #chosen: readonly number[] | undefined;
   /** Databases that were empty on both sides when the migration began. */
   #unused: readonly number[] = [];
   readonly #requested = new Set<string>();
@@ -58,19 +58,19 @@ export class Enrollment {
     this.#parts = parts;
     this.#board = new Board(parts.cache);
     this.#catalog = new SourceCatalog(old);
-    this.#chosen = choice.databases ?? (old.database === undefined ? undefined : [old.database]);
+    this.chosen = choice.databases ?? (old.database === undefined ? undefined : [old.database]);
   }
 
   /** Checks all initial databases before it changes the phase of any. @throws {CacheError} */
   async start(): Promise<void> {
     const { cache } = this.#parts;
-    const numbers = this.#chosen ?? (await this.#initialDatabases());
+    const numbers = this.chosen ?? (await this.#initialDatabases());
     for (const [database, name] of await namespacesOf(cache, numbers, this.#choice.namespace)) {
       this.databases.push(await this.#open(database, name));
     }
     await this.#board.create();
     const views = await Promise.all(this.databases.map((one) => this.#checked(one, "following")));
-    if (this.#chosen === undefined && this.#choice.namespace === undefined) {
+    if (this.chosen === undefined && this.#choice.namespace === undefined) {
       this.#unused = await this.#unusedDatabases(!views.includes(undefined));
     }
     for (const [at, one] of this.databases.entries())
@@ -85,7 +85,7 @@ export class Enrollment {
 
   /** Enrolls the databases that came into use before this call. Never rejects. */
   async refresh(): Promise<void> {
-    if (this.#chosen !== undefined) return;
+    if (this.chosen !== undefined) return;
     await this.#refreshing;
     this.#refreshing ??= this.#enrollNew()
       .catch(messageOf)

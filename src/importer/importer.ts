@@ -216,7 +216,7 @@ export class Importer implements AsyncDisposable {
     const signal = AbortSignal.any([over.signal, this.#end.signal]);
     const parts = { ...seat, cluster: this.#parts, board: this.#board, term: number, signal };
     const work = new DatabaseImport(
-      { checkDatabases: () => this.#checkDatabases(), ...parts },
+      { checkDatabases: () => this.#checkDatabases(), chosen: this.#enrollment.chosen, ...parts },
       namespace,
     );
     let wish: Wish | undefined;

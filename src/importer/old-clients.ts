@@ -14,8 +14,14 @@ const harmless = new Set([
   ...["replconf", "psync", "slowlog", "latency", "memory", "role", "dbsize", "time"],
 ]);
 
-/** Their addresses and last commands; null = the server does not tell. */
-export async function oldClientsOf(old: RedisServer): Promise<string[] | null> {
+/**
+ * Their addresses and last commands; null = the server does not tell.
+ * @param databases those that are migrated; undefined = all
+ */
+export async function oldClientsOf(
+  old: RedisServer,
+  databases: readonly number[] | undefined,
+): Promise<string[] | null> {
   let lines: string[];
   try {
     lines = (await old.everywhere("CLIENT", "LIST")).flatMap((list) => textOf(list).split("\n"));
@@ -31,6 +37,8 @@ export async function oldClientsOf(old: RedisServer): Promise<string[] | null> {
     const isOwn = field("name") === clientName || /[MS]/.test(flags);
     const isSentinel = /^sentinel-\w+-(?:cmd|pubsub)$/.test(field("name"));
     if (command === "" || isSentinel || isOwn || !isActive) return [];
+    // Channels belong to no database.
+    if (!flags.includes("P") && databases?.includes(Number(field("db"))) === false) return [];
     const isHarmless = harmless.has(command.split("|")[0] ?? "") && !flags.includes("P");
     return isHarmless ? [] : `${field("addr")} (${command})`;
   });

@@ -270,6 +270,11 @@ describe.skipIf(!hasRedis7())("an import that follows (needs redis-server 7 or n
     await old
       .client({ connectionName: "sentinel-0a1b2c3d-pubsub" })
       .subscribe("__sentinel__:hello");
+    // Another application, whose database stays behind.
+    old
+      .client({ db: 7 })
+      .blpop("jobs", 0)
+      .catch(() => undefined);
     const theirs = old.client();
     await theirs.setrange("huge", 9_000_000, "x");
     theirs.blpop("jobs", 0).catch(() => undefined);
