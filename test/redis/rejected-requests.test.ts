@@ -171,11 +171,11 @@ describe("a transaction", () => {
     }
   });
 
-  it("never answers null once a part of it has taken effect", async () => {
+  it("runs a script without keys together with the check of its watched keys", async () => {
     await client.call("WATCH", "{a}data");
     const own = script("return redis.call('INCR', '{a}data')");
     const replies = await client.transaction([own, ["DEL", "{a}data"]]);
-    expect(replies).toEqual([2, expect.stringMatching(/^-ERR a watched key/)]);
+    expect(replies).toEqual([2, 1]);
   });
 
   it("decides by the data that its earlier commands leave", async () => {

@@ -257,9 +257,7 @@ class TransactionRun {
   #runStep(step: SlotStep, watched: readonly WatchedKey[]): MaybeAsync<Reply | undefined> {
     const { namespace, pieces } = step;
     const isOneUnit = pieces[0]?.unit === pieces[pieces.length - 1]?.unit;
-    // Only the first unit checks the watched keys.
-    const later = watched.length === 0 ? [] : unitsOf(pieces).slice(1).flat();
-    const isDivisible = !this.#guard.mayWrite(namespace, later);
+    const isDivisible = watched.length === 0 || this.#guard.mayDivide(namespace, unitsOf(pieces));
     if (!this.#mayJoin(namespace, pieces)) {
       return isDivisible ? this.#runUnits(step, watched) : this.#store(step, pieces, notAtomic);
     }
@@ -281,7 +279,8 @@ class TransactionRun {
   async #runUnits(step: SlotStep, watched: readonly WatchedKey[]): Promise<Reply | undefined> {
     let noneRan: Reply | undefined;
     for (const [at, part] of unitsOf(step.pieces).entries()) {
-      const answer = await this.#send(step, part, at === 0 ? watched : []);
+      const checks = at === 0 || this.#guard.mayWrite(step.namespace, part);
+      const answer = await this.#send(step, part, checks ? watched : []);
       const ended = this.#storeUnit(step, part, answer);
       if (at === 0) noneRan = ended;
       if (ended === watchFailed) break;

@@ -1,6 +1,6 @@
 // The rules that make WATCH fail closed.
 //
-// Invariant: every write to a watched key is in the atomic operation (step) that checks the watched
+// Invariant: every write to a watched key is in an atomic operation (step) that checks the watched
 // keys. If that is impossible, or WATCH has failed, nothing of the transaction runs.
 
 import { keysOf } from "../../redis/commands/command.js";
@@ -95,6 +95,22 @@ export class WatchGuard {
           ),
     );
     return !isExposed;
+  }
+
+  /**
+   * Whether the units of a step may run one by one. Scripts that declare other keys may follow the
+   * first unit if that leaves the watched keys unchanged, since they can then be checked again.
+   */
+  mayDivide(namespace: string, [first = [], ...others]: readonly Piece[][]): boolean {
+    const later = others.flat();
+    if (!this.mayWrite(namespace, later)) return true;
+    const declaresOthers = ({ script }: Piece): boolean =>
+      script?.keys.length !== 0 &&
+      script?.keys.every((key) => !this.#keys.has(`${namespace} ${textOf(key)}`)) === true;
+    return !this.mayWrite(
+      namespace,
+      [...first, ...later].filter((one) => !declaresOthers(one)),
+    );
   }
 
   /** Whether any of these commands may write a watched key. */

@@ -165,6 +165,8 @@ export function keyIndexesOf({ keys }: Described, words: Args): number[] {
     for (let at = keys.count + 1; at < end; at += step) indexes.push(at);
     return indexes;
   }
+  // A command with an incomplete pair must reach one slot unsplit, where it is rejected.
+  if (keys.last === -1 && (words.length - keys.first) % keys.step !== 0) return [keys.first];
   const last = keys.last < 0 ? words.length + keys.last : Math.min(keys.last, words.length - 1);
   for (let at = keys.first; at <= last; at += keys.step) indexes.push(at);
   return indexes;
