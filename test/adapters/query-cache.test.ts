@@ -79,7 +79,7 @@ describe.skipIf(isMissing)("cached queries", () => {
     await scene.postgres.sql("INSERT INTO users VALUES (100, repeat('x', 9000000))");
     const large = () => db.selectFrom("users").select("name").where("id", "=", 100).execute();
     for (let turn = 0; turn < 2; turn++) expect((await large())[0]?.name).toHaveLength(9_000_000);
-    await scene.postgres.sql("DELETE FROM users WHERE id = 100");
+    await scene.change("DELETE FROM users WHERE id = 100");
   });
 
   it("are served while the database is away, and right once it is back", async () => {

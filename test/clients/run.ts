@@ -63,7 +63,12 @@ class Writer {
 }
 
 async function check({ basePort }: BenchWish): Promise<BenchResult> {
-  await using cluster = await BenchCluster.start({ nodes: nodes.length, basePort, shards: 6 });
+  await using cluster = await BenchCluster.start({
+    nodes: nodes.length,
+    basePort,
+    shards: 6,
+    redisClusterPorts: true,
+  });
   await cluster.client.admin.setNamespace("default", { write_concern: "insync" });
   const ports = (offset: number) => nodes.map((_, at) => basePort + offset + at);
   await using balancer = await Balancer.start(ports(50));

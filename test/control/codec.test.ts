@@ -78,6 +78,7 @@ const contents: { [K in Command["kind"]]: Record<string, fc.Arbitrary<unknown>> 
       givenUp: text,
       leftOut: text,
       links: text,
+      redisEvents: fc.constantFrom("cluster", "node"),
     }),
     shardCount: counter,
   },

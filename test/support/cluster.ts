@@ -30,6 +30,8 @@ export type BenchClusterOptions = {
   readonly shards?: number | undefined;
   /** Whether it uses TLS and demands credentials. Default: false. */
   readonly secure?: boolean | undefined;
+  /** Default: false, which leaves those ports to the servers that benchmarks compare with. */
+  readonly redisClusterPorts?: boolean | undefined;
 };
 
 /** Milliseconds until a cluster must be whole, on a machine that is busy with other things. */
@@ -56,8 +58,8 @@ export class BenchCluster implements AsyncDisposable {
     await launcher.configure(({ directory, doors }, at) => {
       const { cert: tlsCert, key: tlsKey, ca: tlsCa } = tlsPathsOf(data, directory);
       const tls = secure && { tlsCert, tlsKey, tlsCa };
-      // The Redis Cluster ports are left to the servers that benchmarks compare with.
-      return { leaseMs, memory, shards, zone: zones[at], redisProxy: doors?.redisProxy, ...tls };
+      const redis = options.redisClusterPorts ? doors : { redisProxy: doors?.redisProxy };
+      return { leaseMs, memory, shards, zone: zones[at], ...redis, ...tls };
     });
     if (secure) await prepareCredentials(data, launcher.planned);
     launcher.start();
