@@ -113,4 +113,19 @@ export const requestMutants: readonly Mutant[] = [
     change: dropped,
     test: "test/redis/request-paths.test.ts",
   },
+  {
+    name: "rename-loses-write",
+    rule: "§16 a rename across slots deletes only the version that it has copied",
+    at: "moved-source-is-unchanged",
+    change: valued("[]"),
+    scenarios: ["redis-clients:none"],
+    seedsMax: 6,
+  },
+  {
+    name: "rename-leaves-neither-key",
+    rule: "§16 a rename across slots writes its destination in sync",
+    at: "moved-value-is-in-sync",
+    change: dropped,
+    test: "test/redis/request-paths.test.ts",
+  },
 ];

@@ -36,6 +36,8 @@ export type RoundWorld = {
   readonly health?: () => Promise<Pick<HealthSample, "isHealthy" | "summary">>;
   readonly storageOf: (namespace: Namespace) => Storage;
   readonly workloads: readonly WorkloadName[];
+  /** Workloads that only this world runs. */
+  readonly extras?: readonly Workload[];
   readonly fullCache: boolean;
 };
 
@@ -76,7 +78,11 @@ async function* findingsOf(round: Round, world: RoundWorld): AsyncGenerator<Find
   await subscribeToEvents(round);
   const steady = new SteadyLoad(round);
   await steady.start();
-  const starts = [readiness, ...world.workloads.map((name) => workloads[name])];
+  const starts = [
+    readiness,
+    ...world.workloads.map((name) => workloads[name]),
+    ...(world.extras ?? []),
+  ];
   const checks = await Promise.all(starts.map((start) => start(round)));
   const samples: HealthSample[] = [];
   round.repeat(1500, async () => {

@@ -4,9 +4,9 @@
 import type { StepItems } from "../model/step.js";
 import { isError, type Reply } from "../resp/reply.js";
 import { malformed } from "./commands/command.js";
+import { invoke } from "./commands/invoke.js";
 import { itemCommand } from "./commands/item-commands.js";
 import type { StepWorld } from "./executor.js";
-import { invoke } from "./invoke.js";
 import type { Args } from "./types/args.js";
 import { Items } from "./types/items.js";
 

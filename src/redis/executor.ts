@@ -11,9 +11,9 @@ import { payloadBytes, type StepItem, type StepItems, type StepProgram } from ".
 import { errorReply, type Reply } from "../resp/reply.js";
 import { encodeReplies, type RespVersion } from "../resp/reply-writer.js";
 import { keysOf, malformed } from "./commands/command.js";
+import { invoke } from "./commands/invoke.js";
 import { itemCommand } from "./commands/item-commands.js";
 import { runsWhenFull } from "./commands/when-full.js";
-import { invoke } from "./invoke.js";
 import { eventsOf, type KeyEvent } from "./key-events.js";
 import { KeyGuesses } from "./key-guesses.js";
 import { backgroundScriptMs, ScriptBudget, type ScriptClock } from "./lua/budget.js";
@@ -29,7 +29,7 @@ import {
   unknownInScript,
 } from "./step-scripts.js";
 import { LocalCall, PreparedCall, type StepCall, type StepResult } from "./steps.js";
-import { type Args, integerOf, textOf } from "./types/args.js";
+import { type Args, bytesOf, integerOf, textOf } from "./types/args.js";
 import { Items } from "./types/items.js";
 
 /** The addressees of a message: subscribers of its channel who may read its namespace. */
@@ -185,6 +185,13 @@ class Step implements ScriptHost {
     return reply;
   }
 
+  /** Replaces the events so far, which are all of one key. */
+  announceAs(name: string): void {
+    const last = this.#events.at(-1);
+    this.#events = this.#events.filter(({ letter }) => letter === "n");
+    if (last !== undefined) this.#events.push({ letter: "g", name, key: last.key });
+  }
+
   #expect(keys: readonly Uint8Array[]): void {
     const [first] = keys;
     const isLone = first !== undefined && keys.length === 1;
@@ -244,6 +251,19 @@ function repliesOf(step: Step, work: StepCall["work"]): Reply[] {
       return work.commands.map((one) => step.run(one));
     case "marks":
       return work.keys.map((key) => markOf(items.item(key)));
+    case "move-source":
+      return work.keys.flatMap((key) => [
+        markOf(items.item(key)),
+        items.item(key)?.tags.length ?? 0,
+        ...["PTTL", "DUMP"].map((name) => step.run([bytesOf(name), key])),
+      ]);
+    case "move-end": {
+      // ⚑ moved-value-is-in-sync
+      items.awaitCopies();
+      const replies = work.commands.map((one) => step.run(one));
+      step.announceAs(work.event);
+      return replies;
+    }
     case "part": {
       const { from, most } = work;
       items.window = from < 0 ? undefined : { from, most, total: 0, count: 0 };

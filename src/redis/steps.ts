@@ -67,6 +67,12 @@ const stepCall = struct({
     copies: struct({}),
     /** Commands of which only the first ones may run and get replies. Since cluster version 3. */
     pipeline: struct({ commands: list(words) }),
+    /**
+     * Reads a key's mark, number of tags, PTTL and DUMP. Since cluster version 5, like the next.
+     */
+    "move-source": struct({ keys: words }),
+    /** Writes one end of a move between slots in sync, and announces that as one event. */
+    "move-end": struct({ commands: list(words), event: text() }),
   }),
   /** What stands before the keys of stored items, where all are in one slot; empty = nothing. */
   tag: laterBytes,
@@ -167,6 +173,7 @@ function workBytes(work: StepCall["work"]): number {
     case "copies":
       return 0;
     case "marks":
+    case "move-source":
       return wordsBytes(work.keys);
     case "part":
       return wordsBytes(work.command);

@@ -215,6 +215,39 @@ it("invalidates a cached field although the client has read the changed key sinc
   await eventually(() => expect(reader.pushed).toContainEqual(["invalidate", ["fields"]]));
 });
 
+it("renames across slots, and keeps the source until the destination is replicated", async () => {
+  using client = open(nodes[0] as RedisNode);
+  using observer = open(nodes[1] as RedisNode);
+  await client.pipeline([
+    ["HSET", "from", "a", 1],
+    ["EXPIRE", "from", 1000],
+  ]);
+  await observer.call("SUBSCRIBE", "__keyspace@0__:to");
+  const held = vi.spyOn(ShardAnswers.prototype, "hold");
+  const settle = vi.spyOn(ShardAnswers.prototype, "settle").mockReturnValue();
+  const steps = vi.spyOn(Data.prototype, "step");
+  const replies = client.pipeline([
+    ["RENAME", "from", "to"],
+    ["EXISTS", "from"],
+    ["HGET", "to", "a"],
+    ["TTL", "to"],
+  ]);
+  await eventually(() => expect(held).toHaveBeenCalled());
+  expect(steps.mock.lastCall?.[2].work).toMatchObject({ event: "rename_to" });
+  settle.mockRestore();
+  expect(await replies).toEqual(["OK", 0, "1", expect.closeTo(1000, -2)]);
+  await eventually(() =>
+    expect(observer.pushed.map(String)).toEqual(["message,__keyspace@0__:to,rename_to"]),
+  );
+  const more = [
+    ["COPY", "to", "from"],
+    ["COPY", "to", "from"],
+    ["RENAMENX", "to", "from"],
+    ["RENAME", "absent", "to"],
+  ];
+  expect(await client.pipeline(more)).toEqual([1, 0, 0, "-ERR no such key"]);
+});
+
 it("announces only a node's own keys on its cluster port with redis_events=node", async () => {
   await cache.admin.setCluster({ redis_events: "node" });
   for (const { running } of nodes)

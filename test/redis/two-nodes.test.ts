@@ -47,7 +47,7 @@ it("counts copies for WAIT, and tells subscribers of both nodes", async () => {
   await redis.lpush("key:list", "x");
   await redis.get("key:list").catch(() => undefined);
   for (const client of [redis, second.client()]) {
-    await expect(client.rename("a", "b")).rejects.toThrow("one_slot=true");
+    await expect(client.rpoplpush("a", "b")).rejects.toThrow("one_slot=true");
   }
   await redis
     .multi()

@@ -92,10 +92,13 @@ export const simFaults = {
     return { ...failover(context), victim };
   },
   "lag-and-kill": async ({ stage, primary, random, leaseMs, wait }) => {
-    const rule = stage.hold({ from: primary });
-    await wait(random.between(600, 1500));
+    // It may still respond to other nodes' clients.
+    const kinds = random.chance(0.5) ? (["replication", "call"] as const) : [];
+    const rules = kinds.map((kind) => stage.hold({ from: primary, kind }));
+    if (rules.length === 0) rules.push(stage.hold({ from: primary }));
+    await wait(random.between(300, 1500));
     stage.kill(primary);
-    rule.discard();
+    for (const rule of rules) rule.discard();
     await wait(leaseMs);
     return outage;
   },

@@ -14,6 +14,7 @@ import {
   type WorkloadName,
   workloads,
 } from "../../protocols/run-round.js";
+import { renames } from "../../protocols/workloads/renames.js";
 import { AsyncRuntime } from "../../world/sim/async-runtime.js";
 import { SimRedis } from "../../world/sim/sim-redis.js";
 import { describe, directedKnobs } from "../directed/directed.js";
@@ -117,6 +118,7 @@ async function runClients(
     // No fault here ends all replicas, so nothing may be lost.
     storageOf: () => ({ isDurable: false, isOnDisk: () => false }),
     workloads: Object.keys(workloads) as WorkloadName[],
+    extras: [renames],
     fullCache: false,
   });
   return { findings: await runtime.run(running, roundMsMax), calls: round.calls };

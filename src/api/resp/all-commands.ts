@@ -35,7 +35,7 @@ export const unserved: readonly (readonly [advice: string, commands: string])[] 
   [
     "the cluster manages replication and persistence itself; see cachectl status",
     `bgrewriteaof bgsave failover lastsave psync replicaof replconf save shutdown slaveof sync
-     dump restore migrate move swapdb`,
+     migrate move swapdb`,
   ],
   ["manage users and roles with cachectl user", "acl"],
   [

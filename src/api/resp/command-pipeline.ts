@@ -21,6 +21,7 @@ import { type Attempts, mayAttempt } from "./batch/attempts.js";
 import type { JoinedStep, JoinedWrites, Member } from "./batch/joined-writes.js";
 import type { Client, Command } from "./client.js";
 import { isScript } from "./commands/scripting.js";
+import { mayMove, moveAcrossSlots } from "./cross-slot-moves.js";
 import type { StepAnswer } from "./data.js";
 import type { MaybeAsync } from "./maybe-async.js";
 import type { Facts } from "./namespace-facts.js";
@@ -162,6 +163,7 @@ export class CommandPipeline {
     this.#lastSlot = undefined;
     this.#startJoined();
     if (shares.some(({ slot }) => this.#mustWait(slot))) return false;
+    if (mayMove(this.#client, command, this.#facts())) return this.#move(command, args, shares);
     const { kind, namespace, tracker, services } = this.#client;
     const { open, complete, isOrdered, logger } = this.#replies;
     const isTracked = tracker?.cachesReads;
@@ -195,6 +197,17 @@ export class CommandPipeline {
       complete(due, whole);
     };
     reply.then(finish).catch(this.#abandon);
+    return true;
+  }
+
+  #move(command: ItemCommand, args: Args, shares: readonly Share[]): boolean {
+    if (shares.some(({ slot }) => this.#queues.isBusy(slot))) return false;
+    const { open, complete, logger } = this.#replies;
+    const due = open();
+    const running = moveAcrossSlots(this.#client, command, args)
+      .catch((error: unknown) => failureReply(error, command.name, logger))
+      .then((reply) => complete(due, reply));
+    for (const { slot } of shares) this.#hold(slot, running);
     return true;
   }
 

@@ -545,7 +545,7 @@ function writtenBy(work: StepCall["work"]): readonly Uint8Array[] {
 /** The keys of its scripts, and of those of its commands that write, or that do not. */
 function keysOfWork(work: StepCall["work"], writes: boolean): readonly Uint8Array[] {
   if (work.kind === "script") return work.keys;
-  if (work.kind === "marks" || work.kind === "copies") return [];
+  if ("keys" in work || work.kind === "copies") return [];
   const commands = work.kind === "part" ? [work.command] : work.commands;
   return commands.flatMap((words) => {
     const name = textOf(words[0] ?? emptyBytes).toLowerCase();

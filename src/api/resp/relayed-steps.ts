@@ -8,6 +8,7 @@ import { CacheError } from "../../model/cache-error.js";
 import type { RelayQuestion } from "../../model/relay.js";
 import type { ScriptMessage } from "../../redis/step-scripts.js";
 import type { StepCall } from "../../redis/steps.js";
+import { crossSlot, unsupported } from "../../redis/types/args.js";
 import type { ImportGate, Relayed } from "../../service/import/import-gate.js";
 import { incompatibilityOf, instrumented, traceOf } from "./relayed-script.js";
 
@@ -64,6 +65,7 @@ function questionOf(step: RelayedStep): RelayQuestion {
   if (work.kind === "commands") return { ...rest, commands: work.commands };
   if (work.kind === "mixed") throw new Error("unreachable: scripts are relayed one by one");
   if (work.kind === "pipeline") throw new Error("unreachable: commands are relayed one by one");
+  if (work.kind === "move-source" || work.kind === "move-end") throw unsupported(crossSlot);
   if (work.kind === "part") return { ...rest, commands: [work.command] };
   if (work.kind === "copies") return { ...rest, commands: [] };
   const { source, keys, args, isRead } = work;

@@ -5,6 +5,7 @@ import { bitCommands } from "./bits.js";
 import { blockingListCommands, blockingSetCommands } from "./blocking.js";
 import { demand, type ItemCommand, itemCommands } from "./command.js";
 import { CommandIndex } from "./command-index.js";
+import { dumpCommands } from "./dump.js";
 import { fieldExpiryCommands } from "./field-expiry.js";
 import { geoCommands } from "./geo.js";
 import { geoSearchCommands } from "./geo-search.js";
@@ -39,6 +40,7 @@ export const allItemCommands: readonly ItemCommand[] = [
   ...bitCommands,
   ...hyperLogLogCommands,
   ...keyCommands,
+  ...dumpCommands(itemCommand),
   ...sortCommands,
   ...hashCommands,
   ...fieldExpiryCommands,

@@ -85,7 +85,7 @@ function rename(items: Items, from: Uint8Array, to: Uint8Array): boolean {
 }
 
 /** Whether COPY may replace its target. @throws {CacheError} when it names another database */
-function copyReplaces(words: Args): boolean {
+export function copyReplaces(words: Args): boolean {
   let replaces = false;
   for (let at = 3; at < words.length; at++) {
     const option = upper(words[at]);
@@ -248,7 +248,7 @@ export const keyCommands = itemCommands("generic", {
   ],
   rename: [
     3,
-    "Renames a key within its slot.",
+    "Renames a key.",
     {
       writes: true,
       keys: two,
@@ -260,7 +260,7 @@ export const keyCommands = itemCommands("generic", {
   ],
   renamenx: [
     3,
-    "Renames a key within its slot if the new key does not exist.",
+    "Renames a key if the new key does not exist.",
     {
       writes: true,
       keys: two,
@@ -271,11 +271,7 @@ export const keyCommands = itemCommands("generic", {
       },
     },
   ],
-  copy: [
-    -3,
-    "Copies a value within its slot.",
-    { writes: true, keys: two, run: copy, precheck: copyReplaces },
-  ],
+  copy: [-3, "Copies a value.", { writes: true, keys: two, run: copy, precheck: copyReplaces }],
   object: [
     -2,
     "Returns the encoding (ENCODING) or access frequency (FREQ) of a value.",

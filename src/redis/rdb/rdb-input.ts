@@ -21,18 +21,21 @@ const bufferBytes = 256 * 1024;
 const stringBytesMax = 1024 ** 3;
 /** Three bytes of LZF stand for at most 264. */
 const expansionMax = 88;
+const crcRows = crcTable();
 
 export class RdbInput {
   readonly size: number;
   /** The time in milliseconds since 1970, since commands take relative times. */
   readonly wall: () => number;
   readonly #source: RdbSource;
+  readonly #expandedBytesMax: number;
   #buffer: Buffer = Buffer.alloc(0);
   /** Where the buffer begins in the file, and the next byte in it. */
   #start = 0;
   #at = 0;
 
-  constructor(source: RdbSource, wall: () => number) {
+  constructor(source: RdbSource, wall: () => number, expandedBytesMax = stringBytesMax) {
+    this.#expandedBytesMax = expandedBytesMax;
     this.wall = wall;
     this.#source = source;
     this.size = source.size;
@@ -85,13 +88,13 @@ export class RdbInput {
     }
     if (first !== 0xc3) return this.bytes(Number(this.#lengthAfter(first)));
     const [packed, size] = [this.length(), this.length()];
-    if (size > Math.min(stringBytesMax, packed * expansionMax)) throw damagedCompression();
+    if (size > Math.min(this.#expandedBytesMax, packed * expansionMax)) throw damagedCompression();
     return expanded(this.bytes(packed), size);
   }
 
   /** CRC-64/Jones of all bytes before a position. */
   checksum(end: number): bigint {
-    const table = crcTable();
+    const table = crcRows;
     let [low, high] = [0, 0];
     for (let from = 0; from < end; from += bufferBytes) {
       const bytes = this.#source.read(from, Math.min(bufferBytes, end - from));

@@ -83,6 +83,8 @@ export const generators: Readonly<Record<string, string>> = {
   pexpiretime: "key",
   rename: "own own",
   renamenx: "own own",
+  dump: "key",
+  restore: "string 0 payload [REPLACE]",
   copy: "own own [REPLACE]",
   object: "(ENCODING | REFCOUNT) key",
   memory: "USAGE key [SAMPLES 0]",

@@ -95,7 +95,7 @@ const rules = new Map<string, Rule>([
   ...each("PTTL HPTTL", time(1, false)),
   ...each("EXPIRETIME HEXPIRETIME", time(1000, true)),
   ...each("PEXPIRETIME HPEXPIRETIME", time(1, true)),
-  ...each("MEMORY OBJECT", typeOnly),
+  ...each("DUMP MEMORY OBJECT", typeOnly),
   ...each("XPENDING", (reply, command) => (command.length > 3 ? pendingEntries(reply) : reply)),
   ...each("XINFO", streamInfo),
   ...each("XREAD XREADGROUP LCS", sortedMaps),

@@ -84,6 +84,8 @@ export function placeholders(
     ...Object.fromEntries(kinds.map((name) => [name, typed(name)])),
     key: typed(kind),
     own: () => keyOf(kind),
+    // The DUMP of the string "ab".
+    payload: () => Buffer.from("000261620900ad48925a37aa84a4", "hex").toString("latin1"),
     number: () => String(signed(20) / 2),
     element,
     plain: () => style(below(random, range)),

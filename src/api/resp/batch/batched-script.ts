@@ -3,8 +3,8 @@
 
 import { performance } from "node:perf_hooks";
 import { malformed } from "../../../redis/commands/command.js";
+import { invoke } from "../../../redis/commands/invoke.js";
 import { itemCommand } from "../../../redis/commands/item-commands.js";
-import { invoke } from "../../../redis/invoke.js";
 import { ScriptBudget, type ScriptClock } from "../../../redis/lua/budget.js";
 import { runScript } from "../../../redis/lua/run-script.js";
 import { headOf } from "../../../redis/lua/shebang.js";

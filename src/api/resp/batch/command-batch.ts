@@ -8,7 +8,7 @@ import { bytesEqual } from "../../../base/bytes.js";
 import { Random } from "../../../base/random.js";
 import { lapsed, lapsedRead } from "../../../driver/shard/refusals.js";
 import { longStepsSince } from "../../../model/long-steps/signals.js";
-import { invoke } from "../../../redis/invoke.js";
+import { invoke } from "../../../redis/commands/invoke.js";
 import { Items } from "../../../redis/types/items.js";
 import { isError, queued } from "../../../resp/reply.js";
 import type { ReplyWriter } from "../../../resp/reply-writer.js";

@@ -1,9 +1,9 @@
 // The only place that calls the handler of a Redis data command. Hot path: bench:mix.
 
-import { errorReply, type Reply } from "../resp/reply.js";
-import type { ItemCommand } from "./commands/command.js";
-import { type Args, CommandError } from "./types/args.js";
-import type { Items } from "./types/items.js";
+import { errorReply, type Reply } from "../../resp/reply.js";
+import { type Args, CommandError } from "../types/args.js";
+import type { Items } from "../types/items.js";
+import type { ItemCommand } from "./command.js";
 
 /**
  * Runs a well-formed command. If its reply is an error, it has changed nothing.

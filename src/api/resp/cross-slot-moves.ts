@@ -1,0 +1,124 @@
+// RENAME, RENAMENX and COPY between slots, without locks (PROTOCOL §16): read the versions of both
+// keys, write the destination in sync if it is unchanged, then delete the source if it is
+// unchanged.
+//
+// Invariant: the source is deleted only at a version that the destination has received. So no write
+// to it is lost, one rename of it succeeds, and a failure never leaves neither key.
+
+import { emptyBytes } from "../../base/bytes.js";
+import { errorTable } from "../../model/cache-error.js";
+import type { ItemCommand } from "../../redis/commands/command.js";
+import { copyReplaces } from "../../redis/commands/keys.js";
+import type { StepCall, Watched } from "../../redis/steps.js";
+import { type Args, bytesOf, CommandError, crossSlot, textOf } from "../../redis/types/args.js";
+import { encodedBytes, errorReply, ok, type Reply } from "../../resp/reply.js";
+import { type ParsedReply, parseReply, ServerError } from "../../resp/reply-parser.js";
+import type { Client } from "./client.js";
+import type { Facts } from "./namespace-facts.js";
+
+const movesSince = 5;
+const attemptsMax = 8;
+const moves = new Set(["rename", "renamenx", "copy"]);
+
+export function mayMove(client: Client, { name }: ItemCommand, facts: Facts): boolean {
+  if (client.kind !== "proxy" || client.isImporter || facts.isRelayed) return false;
+  return moves.has(name) && facts.clusterVersion >= movesSince;
+}
+
+/** @throws {CommandError} when it fails without effect */
+export async function moveAcrossSlots(
+  client: Client,
+  { name }: ItemCommand,
+  args: Args,
+): Promise<Reply> {
+  const move = new Move(client, name, args);
+  try {
+    for (let attempt = 0; attempt < attemptsMax; attempt++) {
+      const reply = await move.attempt();
+      if (reply !== undefined) return reply;
+    }
+    throw new CommandError("TRYAGAIN the keys are in different slots, and kept changing");
+  } catch (error) {
+    if (!(move.hasWritten && error instanceof CommandError)) throw error;
+    const text = "the destination was written, but the rename did not complete";
+    return errorReply(`${errorTable.INDETERMINATE.redisPrefix} ${text}: ${error.message}`);
+  }
+}
+
+class Move {
+  hasWritten = false;
+  readonly #client: Client;
+  readonly #name: string;
+  readonly #args: Args;
+
+  constructor(client: Client, name: string, args: Args) {
+    this.#client = client;
+    this.#name = name;
+    this.#args = args;
+  }
+
+  /** undefined = one of the keys changed meanwhile. */
+  async attempt(): Promise<Reply | undefined> {
+    const name = this.#name;
+    const [, from = emptyBytes, to = emptyBytes] = this.#args;
+    const replaces = name === "copy" ? copyReplaces(this.#args) : name === "rename";
+    const [target] = (await this.#step(to, { kind: "marks", keys: [to] })) ?? [];
+    const [source, tags, ttl, payload] =
+      (await this.#step(from, { kind: "move-source", keys: [from] })) ?? [];
+    if (!(payload instanceof Uint8Array)) {
+      if (name === "copy") return 0;
+      throw new CommandError("ERR no such key");
+    }
+    // An invalidation could reach the destination's shard before the value, and the source's after.
+    if (tags !== 0) throw new CommandError(`${crossSlot}: a tagged value cannot leave its slot`);
+    const destination = watch(to, target);
+    if (!replaces && destination.mark !== "") {
+      if (this.hasWritten) throw new CommandError("the source has changed");
+      return 0;
+    }
+    const commands = [
+      [
+        bytesOf("RESTORE"),
+        to,
+        bytesOf(`${ttl === -1 ? 0 : Math.max(1, Number(ttl))}`),
+        payload,
+        bytesOf("REPLACE"),
+      ],
+    ];
+    if (ttl === -1) commands.push([bytesOf("PERSIST"), to]);
+    const event = name === "copy" ? "copy_to" : "rename_to";
+    if (!(await this.#step(to, { kind: "move-end", commands, event }, [destination])))
+      return undefined;
+    if (name === "copy") return 1;
+    this.hasWritten = true;
+    // ⚑ moved-source-is-unchanged
+    const watched = [watch(from, source)];
+    const removal = {
+      kind: "move-end",
+      commands: [[bytesOf("DEL"), from]],
+      event: "rename_from",
+    } as const;
+    if (!(await this.#step(from, removal, watched))) return undefined;
+    return name === "rename" ? ok : 1;
+  }
+
+  /** undefined = a watched key has changed. */
+  async #step(
+    key: Uint8Array,
+    work: StepCall["work"],
+    watched: Watched[] = [],
+  ): Promise<ParsedReply[] | undefined> {
+    const how = { work, watched, isRead: work.kind !== "move-end" };
+    const answer = await this.#client.services.data.step(this.#client, key, how);
+    if ("kind" in answer) throw new CommandError(answer.text);
+    if (answer.isAborted) return undefined;
+    const replies = answer.replies.map((reply) => parseReply(encodedBytes(reply)));
+    for (const reply of replies)
+      if (reply instanceof ServerError) throw new CommandError(reply.message);
+    return replies;
+  }
+}
+
+function watch(key: Uint8Array, mark: ParsedReply | undefined): Watched {
+  return { key, mark: mark instanceof Uint8Array ? textOf(mark) : "" };
+}
