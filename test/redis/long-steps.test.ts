@@ -81,7 +81,11 @@ it.each(Object.keys(families))("runs generated %s commands alike in the backgrou
     const some = commands.slice(at, at + 4);
     expect(transact(background, some)).toEqual(transact(main, some));
   }
-  expect(background.digest()).toEqual(main.digest());
+  // Not the digests: two collections that one step creates may get their page ids in either order.
+  const keys = [...new Set(commands.flat().filter((arg) => arg.startsWith("{k}")))];
+  const contents = keys.flatMap((key) => ["DUMP", "PTTL"].map((name) => [name, key]));
+  expect(keys.length).toBeGreaterThan(0);
+  expect(transact(background, contents)).toEqual(transact(main, contents));
 });
 
 it("needs few round trips for the keys that a script derives from a list", () => {
