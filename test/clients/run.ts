@@ -2,7 +2,7 @@
 // resend unanswered commands. A rolling restart may cause no error and no duplicate, and a `kill
 // -9` no loss. It needs Debian's python3-redis, ruby-redis, php-cli and php-redis.
 
-import { spawn } from "node:child_process";
+import { type ChildProcess, spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import { setTimeout as delay } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
@@ -25,26 +25,50 @@ class Writer {
   readonly name: string;
   readonly acknowledged: string[] = [];
   readonly errors: string[] = [];
-  readonly stop: () => void;
+  #child: ChildProcess | undefined;
+  #failure: string | undefined;
+  #crashes = 0;
+  #answered = 0;
 
   constructor([library, program, file]: (typeof libraries)[number], mode: string, ports: number[]) {
     this.name = `${library}/${mode}`;
     const path = fileURLToPath(new URL(`apps/${file}`, import.meta.url));
-    const child = spawn(program, [path, this.name, mode, ...ports.map(String)]);
-    child.stderr.resume();
-    child.on("error", (error) => say(`${this.name}: ${error.message}`));
-    this.stop = () => void child.kill("SIGKILL");
-    process.once("exit", this.stop);
+    this.#start(program, [path, this.name, mode, ...ports.map(String)]);
+    process.once("exit", () => this.stop());
+  }
+
+  stop(): void {
+    this.#child?.kill("SIGKILL");
+  }
+
+  #start(program: string, args: string[]): void {
+    const child = spawn(program, args, { env: { ...process.env, FIRST: `${this.#answered}` } });
+    this.#child = child;
+    let lastLog = "";
+    createInterface(child.stderr).on("line", (line) => {
+      lastLog = line;
+    });
     createInterface(child.stdout).on("line", (line) => {
+      this.#answered++;
       if (line.startsWith("ok ")) this.acknowledged.push(line.slice(3));
       else this.errors.push(line);
+    });
+    child.on("error", (error) => say(`${this.name}: ${error.message}`));
+    child.on("close", (code, signal) => {
+      // phpredis 5 crashes on some redirections, also with Redis; PHP-FPM would restart it too.
+      if (program === "php" && signal === "SIGSEGV" && ++this.#crashes < 10)
+        this.#start(program, args);
+      else this.#failure = `${this.name} exited with ${signal ?? code}: ${lastLog}`;
     });
   }
 
   /** Waits until it has written to every list again. */
   async progress(): Promise<void> {
     const goal = this.acknowledged.length + 2 * lists;
-    await until(`${this.name} writes`, () => this.acknowledged.length >= goal);
+    await until(`${this.name} writes`, () => {
+      if (this.#failure) throw new Error(this.#failure);
+      return this.acknowledged.length >= goal;
+    });
   }
 
   async audit(redis: Redis) {
@@ -57,6 +81,7 @@ class Writer {
       writes: acknowledged.length,
       lost: acknowledged.filter((number) => !distinct.has(number)).length,
       duplicates: stored.length - distinct.size,
+      crashes: this.#crashes,
       errors: this.errors.splice(0).length,
     };
   }

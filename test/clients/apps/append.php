@@ -13,7 +13,7 @@ function connect(string $mode, array $ports): Redis|RedisCluster
     return $client;
 }
 
-for ($number = 0; ; usleep(20000)) {
+for ($number = (int) getenv('FIRST'); ; usleep(20000)) {
     try {
         $client ??= connect($mode, $ports);
         $length = $client->rPush("$prefix:" . $number % 16, $number);

@@ -24,6 +24,10 @@ for number in itertools.count():
         except redis.ConnectionError:
             time.sleep(0.05)
             continue
+        except redis.exceptions.RedisClusterException:
+            # Version 4.3 can fail to reload its slot map after a lost connection.
+            client = connect()
+            continue
         except Exception as error:
             print("error", repr(error), flush=True)
         break
