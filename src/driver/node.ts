@@ -356,6 +356,10 @@ export class NodeDriver {
     return shards ? shards.room.waits.begun + shards.longSteps.begun + shards.throttles.begun : 0;
   }
 
+  get isThrottled(): boolean {
+    return this.#process?.shards.throttles.isBusy === true;
+  }
+
   holdsLease(): boolean {
     return this.#process?.leases.isHeld() ?? false;
   }

@@ -11,7 +11,13 @@ function nodeWith(settings = {}) {
   const state = { settings: defaultSettings, namespaces, shards: [{ primary: { node: "n1" } }] };
   const node = { self: "n1", leaving: false, holdsLease: vi.fn(), state };
   const end = vi.fn();
-  const readiness = new Readiness(node as never, new Map([[1, { end }]]));
+  const readiness = new Readiness(
+    node as never,
+    new Map([
+      [1, { end, readsCopies: false }],
+      [2, { end, readsCopies: true }],
+    ]),
+  );
   let now = 0;
   const pass = (ms: number, hasLease: boolean, tickMs = 100) => {
     node.holdsLease.mockReturnValue(hasLease);

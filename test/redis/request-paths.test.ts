@@ -248,6 +248,32 @@ it("renames across slots, and keeps the source until the destination is replicat
   expect(await client.pipeline(more)).toEqual([1, 0, 0, "-ERR no such key"]);
 });
 
+it.each([
+  ["RENAMENX", "LLEN", 1, [], ["1", "2"]],
+  ["RENAME", "LPOP", expect.stringContaining("changed both keys"), ["1", "2"], []],
+])("repeats %s of a changed source only over its own value", async (name, use, ...expected) => {
+  using client = open(nodes[0] as RedisNode);
+  using other = open(nodes[1] as RedisNode);
+  await client.pipeline([
+    ["DEL", "from", "to"],
+    ["RPUSH", "from", 1],
+  ]);
+  const { step } = Data.prototype;
+  const steps = vi.spyOn(Data.prototype, "step").mockImplementation(function (this: Data, ...args) {
+    const { work } = args[2];
+    if (work.kind !== "move-end" || work.event !== "rename_from") return step.apply(this, args);
+    steps.mockRestore();
+    return other
+      .pipeline([
+        [use, "to"],
+        ["RPUSH", "from", 2],
+      ])
+      .then(() => step.apply(this, args));
+  });
+  const reads = ["from", "to"].map((key) => ["LRANGE", key, 0, -1]);
+  expect(await client.pipeline([[name, "from", "to"], ...reads])).toEqual(expected);
+});
+
 it("announces only a node's own keys on its cluster port with redis_events=node", async () => {
   await cache.admin.setCluster({ redis_events: "node" });
   for (const { running } of nodes)

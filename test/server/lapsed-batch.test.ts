@@ -30,7 +30,8 @@ it.each([
   const [writer, parser] = [new ReplyWriter(), new RequestParser()];
   const quick = new RespFastPath({ plain: pausing(), guard: openGuard, writer });
   let failed = 0;
-  const services = { stats: { countPlain: () => undefined, failedPlain: () => failed++ } };
+  const data = { options: { facts: { of: () => ({ emitsEvents: () => false }) } } };
+  const services = { data, stats: { countPlain: () => undefined, failedPlain: () => failed++ } };
   const client = { namespace: "loose", written: new WrittenShards(), services };
   writer.integer(7);
   parser.push(utf8(commands.join("")));

@@ -172,7 +172,7 @@ export class RestApi {
     const { headers, socket } = request;
     const isRaw = isRawWanted(request, form);
     const { remoteAddress = "" } = socket;
-    let connection: ReturnType<typeof redis.open>;
+    let connection: Exclude<ReturnType<typeof redis.open>, string> | undefined;
     const answer = new CommandAnswer({
       response,
       form,
@@ -188,11 +188,12 @@ export class RestApi {
     });
     const bound = bounds.caller(remoteAddress, caller.name);
     const visitor = { caller, bound, isBrief: form !== "stream", ...selected };
-    connection = redis.open(answer, `${socket.localAddress}:${socket.localPort}`, visitor);
-    if (connection === undefined) {
-      refuse(response, 503, "ERR max number of clients reached");
+    const opened = redis.open(answer, `${socket.localAddress}:${socket.localPort}`, visitor);
+    if (typeof opened === "string") {
+      refuse(response, 503, opened);
       return;
     }
+    connection = opened;
     const seen = headers["upstash-sync-token"];
     if (typeof seen === "string" && seen !== "")
       connection.past.remember(Buffer.from(seen, "base64url"));

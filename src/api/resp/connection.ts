@@ -65,6 +65,8 @@ export type SharedParts = PipelineParts & {
 const pieceBytes = 256 * 1024;
 /** Bytes of running requests and their replies, above which no further request begins. */
 const owedBytesMax = 8 * 1024 * 1024;
+/** The same while writes are throttled: only a request that has begun has a deadline to miss. */
+const throttledMax = { bytes: 128 * 1024, requests: 256 };
 /** Replies that may be due before a command that others may overtake holds them up, too. */
 const overtakenMax = 256;
 
@@ -387,7 +389,9 @@ export class Connection extends ClientState implements Client, Holder {
   #mayGoOn(): boolean {
     if (this.#isEnding || this.#isFull || this.#isBlocked || this.#isResting) return false;
     if (this.#due.bytes + this.#fresh > owedBytesMax) return false;
-    return this.#due.length < limits.sessionOperationsMax;
+    const { length, bytes } = this.#due;
+    if (length < throttledMax.requests && bytes < throttledMax.bytes) return true;
+    return length < limits.sessionOperationsMax && !this.services.data.options.isThrottled();
   }
 
   /** Answers the next requests as a batch. False = the first one needs the general path. */

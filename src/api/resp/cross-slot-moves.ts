@@ -5,7 +5,7 @@
 // Invariant: the source is deleted only at a version that the destination has received. So no write
 // to it is lost, one rename of it succeeds, and a failure never leaves neither key.
 
-import { emptyBytes } from "../../base/bytes.js";
+import { bytesEqual, emptyBytes } from "../../base/bytes.js";
 import { errorTable } from "../../model/cache-error.js";
 import type { ItemCommand } from "../../redis/commands/command.js";
 import { copyReplaces } from "../../redis/commands/keys.js";
@@ -39,14 +39,15 @@ export async function moveAcrossSlots(
     }
     throw new CommandError("TRYAGAIN the keys are in different slots, and kept changing");
   } catch (error) {
-    if (!(move.hasWritten && error instanceof CommandError)) throw error;
+    if (!(move.written && error instanceof CommandError)) throw error;
     const text = "the destination was written, but the rename did not complete";
     return errorReply(`${errorTable.INDETERMINATE.redisPrefix} ${text}: ${error.message}`);
   }
 }
 
 class Move {
-  hasWritten = false;
+  /** The payload that the destination has received. */
+  written: Uint8Array | undefined;
   readonly #client: Client;
   readonly #name: string;
   readonly #args: Args;
@@ -62,7 +63,7 @@ class Move {
     const name = this.#name;
     const [, from = emptyBytes, to = emptyBytes] = this.#args;
     const replaces = name === "copy" ? copyReplaces(this.#args) : name === "rename";
-    const [target] = (await this.#step(to, { kind: "marks", keys: [to] })) ?? [];
+    const destination = await this.#watchDestination(to);
     const [source, tags, ttl, payload] =
       (await this.#step(from, { kind: "move-source", keys: [from] })) ?? [];
     if (!(payload instanceof Uint8Array)) {
@@ -71,11 +72,7 @@ class Move {
     }
     // An invalidation could reach the destination's shard before the value, and the source's after.
     if (tags !== 0) throw new CommandError(`${crossSlot}: a tagged value cannot leave its slot`);
-    const destination = watch(to, target);
-    if (!replaces && destination.mark !== "") {
-      if (this.hasWritten) throw new CommandError("the source has changed");
-      return 0;
-    }
+    if (!replaces && destination.mark !== "" && this.written === undefined) return 0;
     const commands = [
       [
         bytesOf("RESTORE"),
@@ -90,7 +87,7 @@ class Move {
     if (!(await this.#step(to, { kind: "move-end", commands, event }, [destination])))
       return undefined;
     if (name === "copy") return 1;
-    this.hasWritten = true;
+    this.written = payload;
     // ⚑ moved-source-is-unchanged
     const watched = [watch(from, source)];
     const removal = {
@@ -100,6 +97,17 @@ class Move {
     } as const;
     if (!(await this.#step(from, removal, watched))) return undefined;
     return name === "rename" ? ok : 1;
+  }
+
+  /** A later attempt may only replace its own value, or it would undo a pop, for example. */
+  async #watchDestination(key: Uint8Array): Promise<Watched> {
+    const { written } = this;
+    const kind = written === undefined ? "marks" : "move-source";
+    const [mark, , , payload] = (await this.#step(key, { kind, keys: [key] })) ?? [];
+    if (written && !(payload instanceof Uint8Array && bytesEqual(payload, written))) {
+      throw new CommandError("other clients have changed both keys");
+    }
+    return watch(key, mark);
   }
 
   /** undefined = a watched key has changed. */

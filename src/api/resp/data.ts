@@ -97,6 +97,8 @@ export type DataOptions = {
   readonly addressOf: (node: NodeId) => string | undefined;
   /** Grows whenever a request here waits before it takes effect. */
   readonly writesInWait: () => number;
+  /** Whether writes wait for a slow backup of this node. */
+  readonly isThrottled: () => boolean;
   /** The primary of a slot, if it is on this node. */
   readonly primaryOf: (
     slot: Slot,

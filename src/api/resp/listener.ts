@@ -106,6 +106,7 @@ export class RedisListener {
   readonly #shared: SharedParts;
   readonly #connections = { accepted: 0, rejected: 0 };
   /** Another beginning for each node: over the proxy port, clients of all nodes are in one list. */
+  #isClosing = false;
   #lastId = randomInt(1, 4096) * 2 ** 28;
 
   constructor(options: RedisListenerOptions) {
@@ -167,6 +168,7 @@ export class RedisListener {
    * resend the others. Busy clients have some time, in which they are redirected to other nodes.
    */
   async close(): Promise<void> {
+    this.#isClosing = true;
     for (const server of this.#servers.splice(0)) server.close();
     const begun = performance.now();
     const heard = new Map<Connection, number>();
@@ -217,10 +219,11 @@ export class RedisListener {
 
   /**
    * Serves a client of another door, which brings requests of this protocol and takes the replies.
-   * Undefined = there are too many clients.
+   * A string is the error with which it is rejected.
    */
-  open(wire: Wire, door: string, visitor: Visitor): Connection | undefined {
-    if (this.#clients.size >= this.#clientsMax) return undefined;
+  open(wire: Wire, door: string, visitor: Visitor): Connection | string {
+    if (this.#isClosing) return "LOADING this node is stopping";
+    if (this.#clients.size >= this.#clientsMax) return "ERR max number of clients reached";
     const id = ++this.#lastId;
     const options = { id, kind: "proxy", door, services: this.#services, visitor } as const;
     return this.#keep(wire, new Connection(wire, options, this.#shared));
@@ -317,6 +320,7 @@ export class RedisListener {
       tracking,
       publish: (published) => pubsub.send([published]),
       addressOf: (id) => peers.addressOf(id),
+      isThrottled: () => node.isThrottled,
       writesInWait: () => node.writesInWait,
       primaryOf: (slot) => {
         const { shards, slotTable } = map();

@@ -9,27 +9,30 @@ import { fullLease } from "../../model/settings.js";
 import { type ErrorReply, errorReply } from "../../resp/reply.js";
 
 type Node = Pick<NodeDriver, "holdsLease" | "leaving" | "self" | "state">;
+/** After READONLY, a client is served stale reads without a lease. */
+type Connected = { readonly readsCopies?: boolean; end(): void };
 
 /** A longer gap between ticks is a stall, after which the lease needs time to return. */
 const tickMsMax = 1000;
 
 export class Readiness {
   readonly #node: Node;
-  readonly #clients: ReadonlyMap<number, { end(): void }>;
+  readonly #clients: ReadonlyMap<number, Connected>;
   #tickedAt: Instant | undefined;
   /** Time without a lease, since that began or the connections were last closed. */
   #unleasedMs = 0;
   #hasServed = false;
   #isDown = false;
 
-  constructor(node: Node, clients: ReadonlyMap<number, { end(): void }>) {
+  constructor(node: Node, clients: ReadonlyMap<number, Connected>) {
     this.#node = node;
     this.#clients = clients;
   }
 
   /** The reply to PING; undefined = PONG. Clients retry after LOADING, rather than failing. */
-  error(port: "cluster" | "proxy"): ErrorReply | undefined {
-    if (this.#isDown) return errorReply("LOADING this node has no lease from the cluster");
+  error(port: "cluster" | "proxy", readsCopies = false): ErrorReply | undefined {
+    if (this.#isDown && !(readsCopies && this.#hasServed))
+      return errorReply("LOADING this node has no lease from the cluster");
     const { leaving, state, self } = this.#node;
     if (!leaving) return undefined;
     // Cluster clients have no other node for the slots that are still here.
@@ -53,7 +56,8 @@ export class Readiness {
     this.#unleasedMs = 0;
     this.#isDown = !this.#hasServed || !this.#servesStaleReads();
     // The clients of a starting node wait for `loading:0`.
-    if (this.#isDown && this.#hasServed) for (const client of this.#clients.values()) client.end();
+    if (!this.#isDown || !this.#hasServed) return;
+    for (const client of this.#clients.values()) if (!client.readsCopies) client.end();
   }
 
   #servesStaleReads(): boolean {

@@ -114,6 +114,8 @@ export class WriteThrottles {
     if (throttle === undefined || !("key" in request)) return false;
     // A blocking step would lose its place in its key's queue.
     if (request.kind === "step" && (request.waitMs ?? 0) > 0) return false;
+    // The commit of a long operation has released its keys.
+    if (request.kind === "step" && request.program !== undefined) return false;
     const isResumed = call === this.#resumed;
     const bytes = bytesOf(request);
     const hash = hash32(request.key);
@@ -129,7 +131,12 @@ export class WriteThrottles {
       return false;
     }
     const held = this.#held;
-    if (held.count >= limits.parkedRequestsMax || held.bytes >= limits.parkedBytesMax) {
+    const used = Math.max(
+      held.count / limits.parkedRequestsMax,
+      held.bytes / limits.parkedBytesMax,
+    );
+    // Invalidations are rejected last.
+    if (used >= (insync ? 2 : 1)) {
       return refuse(call, tooFast());
     }
     lane.held.push({ request, call });

@@ -2,6 +2,7 @@
 // front of the services.
 
 import { randomBytes } from "node:crypto";
+import { setTimeout as delay } from "node:timers/promises";
 import type { AccessGuard } from "../../api/admission/guard.js";
 import { RateLimiters } from "../../api/admission/rate-limiter.js";
 import type { Console } from "../../api/console/console.js";
@@ -243,12 +244,15 @@ function leaving(node: NodeDriver, grpc: GrpcServer, redis: RedisListener): Runn
     grpc.health.set("NOT_SERVING");
     const now = systemClock.now();
     const writeMs = node.options.engine.bytesUsed() / writtenPerMs;
-    const copyMs = Math.max(handOverMs, stopMsMax - writeMs - syncMs);
+    const spareMs = stopMsMax - writeMs - syncMs;
+    const copyMs = Math.max(handOverMs, spareMs);
     const until = after(now, Math.min(handOverMs, stopMsMax));
     const untilCopied = after(now, Math.min(copyMs, stopMsMax));
     await new Promise<void>((done) => node.leave({ until, untilCopied }, done));
     // A sealed node could only answer Redis clients with errors, which they do not retry.
-    await redis.close();
+    // The time for the checkpoint is not theirs, though.
+    const leftMs = Math.max(0, now + spareMs - systemClock.now());
+    await Promise.race([redis.close(), delay(leftMs, undefined, { ref: false })]);
   };
 }
 

@@ -53,7 +53,7 @@ const sections: Readonly<Record<string, readonly (readonly [string, string])[]>>
     ["Keys and values written per atomic operation", size(limits.longStepBytesMax)],
     ["Reply size of an atomic operation", size(limits.respLongReplyBytesMax)],
     ["Reply size of an `MGET` of several slots", size(limits.respSpreadReplyBytesMax)],
-    ["Reply size that an internal retry can replay", size(limits.stepResultBytesMax)],
+    ["Reply size that a new primary can replay after a failover", size(limits.stepResultBytesMax)],
     ["Unread output per client, before it is disconnected", size(limits.respUnreadBytesMax)],
     ["Buffers of all clients, per node", size(limits.respClientsBytesMax)],
   ],

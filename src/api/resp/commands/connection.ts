@@ -17,7 +17,7 @@ function ping(client: Client, words: Args): Reply | Promise<Reply> {
   if (isImporter && client.tracker !== undefined) {
     return services.tracking.caughtUp().then(() => pong);
   }
-  const error = services.readiness.error(client.kind);
+  const error = services.readiness.error(client.kind, client.readsCopies);
   if (error !== undefined) return error;
   const isSubscribed = Object.values(followed).some(({ size }) => size > 0);
   if (isSubscribed && version === 2) return ["pong", words[1] ?? ""];
