@@ -5,6 +5,7 @@ import { existsSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { createCacheEngine } from "../cache/cache-engine.js";
 import type { ControlState } from "../control/state/control-state.js";
+import { durableIdsIn } from "../control/state/durable-namespaces.js";
 import { Catalog, type Segment, slotsOf } from "../driver/journal/catalog.js";
 import { Replay } from "../driver/journal/replay.js";
 import { overlapOf, withoutRange } from "../driver/journal/slot-ranges.js";
@@ -26,6 +27,8 @@ import { CopyReader } from "../replication/copy-reader.js";
 import { looksOneSlot, type RdbExport, type ShardImage } from "./rdb-export.js";
 
 type Metadata = { readonly state: ControlState; readonly storeId: StoreId };
+
+const recovering = "some shards were recovering, so another node's journal may have newer data";
 
 export class DataExport {
   readonly #directory: string;
@@ -108,7 +111,13 @@ export class DataExport {
     const error = await new Promise<StoreError | undefined>((done) => checkpoint.read(take, done));
     if (error !== undefined) this.#damaged(`the checkpoint: ${error.message}`);
     reader.finish();
-    for (const image of images) await this.#add(image);
+    for (const image of images) {
+      const { store, slots } = image;
+      // A shard that awaits recovery has its durable items only in the journal.
+      const isClosed = store.durable.length === 0 && state && durableIdsIn(state, slots).length > 0;
+      if (isClosed) this.#target.warnings.add(recovering);
+      else await this.#add(image);
+    }
   }
 
   async #readJournal(): Promise<void> {

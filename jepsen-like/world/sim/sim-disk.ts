@@ -242,6 +242,10 @@ export class SimDisk {
     };
   }
 
+  get checkpointParts(): readonly Uint8Array[] {
+    return this.#checkpoint.parts;
+  }
+
   /** Remembers what is kept of the copies; the answer puts it back. */
   copyCheckpoint(): () => void {
     const checkpoint = this.#checkpoint;

@@ -1,0 +1,76 @@
+// `export rdb --from-data` on the files that a simulated node has left.
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, expect, it } from "vitest";
+import { directedKnobs } from "../../jepsen-like/scenarios/directed/directed.js";
+import { jobs, knobsWith, prepare } from "../../jepsen-like/scenarios/directed/durable-parts.js";
+import { Stage } from "../../jepsen-like/scenarios/directed/stage.js";
+import { DataExport } from "../../src/exporter/from-data.js";
+import { RdbExport } from "../../src/exporter/rdb-export.js";
+import { openCheckpoints } from "../../src/platform/checkpoint-file.js";
+import { JournalDirectory } from "../../src/platform/journal-directory.js";
+import { formatStore, openLogStore } from "../../src/platform/level-log-store.js";
+import type { StoreBatch } from "../../src/ports/log-store.js";
+import { adoptJournal } from "../../src/server/node/adopt-journal.js";
+
+const folder = mkdtempSync(join(tmpdir(), "holdfast-export-data-"));
+afterAll(() => rmSync(folder, { recursive: true, force: true }));
+
+function singleNode() {
+  const knobs = { ...directedKnobs(1), ...knobsWith(1), nodes: 1, voters: 1 };
+  const stage = new Stage({ seed: 1, knobs });
+  stage.boot();
+  prepare(stage).put("last");
+  return { stage, node: stage.primary(0) };
+}
+
+/** Shuts the node down, and copies its disk into a real data directory. */
+async function stopped({ stage, node }: ReturnType<typeof singleNode>): Promise<string> {
+  const { disk } = node;
+  node.close();
+  stage.until("its end", () => !node.running);
+  const data = mkdtempSync(join(folder, "data-"));
+  const storeId = await formatStore(data);
+  const log = await openLogStore(data);
+  await new Promise((done) => log.store.write(disk.read() as StoreBatch, done));
+  await log.close();
+  const checkpoints = await openCheckpoints(data);
+  await new Promise((done) => checkpoints.write(disk.checkpointParts.values(), done));
+  const from = { data: mkdtempSync(join(folder, "journal-")), storeId: disk.storeId };
+  const files = new JournalDirectory(from.data);
+  for (const bytes of disk.journal.contents()) {
+    const file = files.create();
+    files.append(file, bytes);
+    files.close(file);
+  }
+  await adoptJournal(from, { data, storeId });
+  return data;
+}
+
+async function exported(data: string, allowsDamage: boolean) {
+  using target = new RdbExport(join(folder, "dump.rdb"), {
+    namespaces: [jobs],
+    dialect: "Redis",
+    signal: new AbortController().signal,
+    onProgress: () => undefined,
+  });
+  await new DataExport(data, target, allowsDamage).run();
+  return { keys: target.keys, warnings: [...target.warnings] };
+}
+
+it("reads the checkpoint of an open shard", async () => {
+  expect(await exported(await stopped(singleNode()), false)).toEqual({ keys: 25, warnings: [] });
+});
+
+it("reads the journal of a shard that awaited recovery at the shutdown", async () => {
+  const { stage, node } = singleNode();
+  stage.kill(node);
+  node.disk.journal.flipBit(50);
+  node.boot();
+  stage.runFor(8000);
+  expect(stage.shard(0).recovery).toBeDefined();
+  const data = await stopped({ stage, node });
+  await expect(exported(data, false)).rejects.toThrow(/corrupt at byte/);
+  expect((await exported(data, true)).keys).toBe(24);
+});
