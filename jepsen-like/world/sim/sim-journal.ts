@@ -56,6 +56,8 @@ export class SimJournal {
       const at = Math.max(this.#scheduler.now, notBefore) + delay;
       this.#scheduler.at(at, () => run(work));
     };
+    // Only open files record their synced length: the others may end in a torn write.
+    const opened = new Set<number>();
     let newest = Math.max(0, ...this.#files.keys());
     return {
       bootId: `boot ${this.#boots}`,
@@ -64,24 +66,26 @@ export class SimJournal {
       create: () => {
         if (this.fault === "full") throw new Error("no space left on device");
         this.#files.set(++newest, { parts: [], length: 0, synced: 0, mark: 0, isListed: false });
+        opened.add(newest);
         return newest;
       },
       append: (number, bytes) => this.#append(number, bytes),
       sync: (number, done) => {
         const file = this.#files.get(number);
         const length = file?.length ?? 0;
+        const isOpen = opened.has(number);
         const end = (): void => {
           if (this.#scheduler.now < this.hangsUntil) later(end, this.hangsUntil);
           else if (this.fault === "failing" || file === undefined) done({ message: "I/O error" });
           else {
             Object.assign(file, { synced: Math.max(file.synced, length), isListed: true });
-            file.mark = file.synced;
+            if (isOpen) file.mark = file.synced;
             done(undefined);
           }
         };
         later(end);
       },
-      close: () => undefined,
+      close: (number) => void opened.delete(number),
       read: (number, { at, length }, done) => {
         later(() => {
           const file = this.#files.get(number);
