@@ -121,8 +121,7 @@ export class Journals {
   /** Whether replies of a primary here wait for its disk. */
   get isHoldingReplies(): boolean {
     return [...this.#options.copies.values()].some(({ replica, journal }) => {
-      const last = replica.last();
-      return replica.role() === "primary" && (!journal.isReady || journal.safeThrough(last) < last);
+      return replica.role() === "primary" && journal.awaitsSync;
     });
   }
 

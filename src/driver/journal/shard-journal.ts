@@ -136,6 +136,11 @@ export class ShardJournal implements CopyJournal {
     return (this.#wantedMode() ?? "off") === "off";
   }
 
+  /** Whether acknowledgements wait for the disk. Buffered records only await the turn's end. */
+  get awaitsSync(): boolean {
+    return !this.isReady || this.#unsynced !== none || this.#syncing !== none;
+  }
+
   safeThrough(last: Sequence): Sequence {
     return Math.min(last, this.#buffered, this.#unsynced, this.#syncing) as Sequence;
   }
