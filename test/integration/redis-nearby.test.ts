@@ -26,7 +26,7 @@ const reads = `
   HPTTL H FIELDS 1 m|HEXPIRETIME H FIELDS 1 m|HPEXPIRETIME H FIELDS 1 m|GEODIST Z m m|GEOHASH Z m
   GEOPOS Z m|GEORADIUS_RO Z 0 0 1 km|GEORADIUSBYMEMBER_RO Z m 1 km
   GEOSEARCH Z FROMMEMBER m BYRADIUS 1 km|XLEN X|XRANGE X - +|XREVRANGE X + -|XREAD STREAMS X 0
-  XPENDING X g|XINFO GROUPS X`
+  XPENDING X g|XINFO GROUPS X|DUMP H`
   .split(/[\n|]/)
   .map((line) => line.trim().split(" "))
   .filter(([name]) => name);
