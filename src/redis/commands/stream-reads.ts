@@ -151,8 +151,11 @@ function readNew({ stream, groups, group, wanted, wall }: Reader): Reply[] {
   const unread = stream.range(group.lastId + 1n, highestId, countFor(stream, wanted));
   const entries = fitting(unread, wanted);
   if (entries.length === 0) return [];
+  const { firstId } = stream;
   for (const { id } of entries) {
-    const isCounted = group.entriesRead !== undefined && !stream.hasGapFrom(id);
+    // Unread entries may have been trimmed or deleted since the group's last read.
+    const isNext = group.lastId >= firstId && !stream.hasGapFrom(group.lastId);
+    const isCounted = group.entriesRead !== undefined && isNext;
     group.entriesRead = isCounted ? (group.entriesRead ?? 0) + 1 : stream.countTo(id);
     // ⚑ group-delivers-once
     group.lastId = id;
