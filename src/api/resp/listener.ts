@@ -1,9 +1,9 @@
 // A node's Redis listeners. On the cluster port, clients route requests themselves, as with Redis
 // Cluster; on the proxy port, this node forwards requests to the right primary.
 
-import { randomInt } from "node:crypto";
 import { createServer, type Server, type Socket } from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
+import { Random } from "../../base/random.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { denial } from "../../model/access.js";
 import type { ShardId } from "../../model/ids.js";
@@ -106,12 +106,14 @@ export class RedisListener {
   readonly #shared: SharedParts;
   readonly #connections = { accepted: 0, rejected: 0 };
   /** Another beginning for each node: over the proxy port, clients of all nodes are in one list. */
+  #lastId: number;
   #isClosing = false;
-  #lastId = randomInt(1, 4096) * 2 ** 28;
 
   constructor(options: RedisListenerOptions) {
     const { bounds, plain, guard, logger } = options;
     const writer = new ReplyWriter();
+    const random = new Random(options.node.options.seed);
+    this.#lastId = random.between(1, 4095) * 2 ** 28;
     this.#options = options;
     this.#shared = {
       bounds,
