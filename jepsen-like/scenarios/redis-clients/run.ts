@@ -1,6 +1,7 @@
 // Runs the protocol workloads in the simulator: Redis clients send bytes to the production listener
 // of three nodes, while one fault is injected. A seed repeats its run exactly.
 
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { Random } from "../../../src/base/random.js";
 import type { NamespaceId } from "../../../src/model/ids.js";
 import { homeSlotOf } from "../../../src/model/one-slot.js";
@@ -101,6 +102,8 @@ async function runClients(
       return () => scheduler.cancel(event);
     },
   };
+  // The test runner restores `process.nextTick` one tick after it reports the start of a test.
+  await nextTurn();
   using runtime = new AsyncRuntime(cluster);
   const network = new SimRedis(cluster, runtime, settings.rateLimit ? 20_000 : undefined);
   const shards = new Set([stage.shard(shard), ...cluster.control.newest.shards]);
