@@ -83,15 +83,16 @@ const late: Directed = {
     const [key] = pairIn(stage, shard);
     const [proxy = primary] = stage.others(primary);
     settle(stage);
-    run(stage, primary, `SET ${key} 1`);
+    // A batch only takes a command that extends the TTL.
+    run(stage, primary, `SET ${key} 1 PX 60000`);
     const held = stage.hold({ from: proxy, to: primary, kind: "call" });
     const command = `PEXPIRE ${key} 90000`;
     run(stage, primary, command, forwardInVain(stage, proxy, command, held));
-    run(stage, primary, `PERSIST ${key}`);
+    run(stage, primary, `PEXPIRE ${key} 30000`);
     held.release();
     stage.runFor(200);
     const ttl = run(stage, primary, `PTTL ${key}`);
-    stage.demand(ttl === "-1", "I16", `a late batch has set the TTL to ${ttl}`);
+    stage.demand(Number(ttl) <= 30_000, "I16", `a late batch has set the TTL to ${ttl}`);
   },
 };
 

@@ -237,6 +237,20 @@ const epochs: Directed = {
   },
 };
 
+/** Returns the node's own error, which a client with the same deadline would not wait for. */
+function setPastDeadline(stage: Stage, node: SimNode, key: string): Attempt | undefined {
+  let answer: Attempt | undefined;
+  const { process, clock, cache } = stage.running(node);
+  process.run("client", () => {
+    const options = { deadline: instant(clock.now() + 200), mayForward: true, epoch: 0 };
+    cache.execute(setRequest(key, "x"), options, (executed) => {
+      if (!executed.ok) answer = { kind: "error", error: executed.error };
+    });
+  });
+  stage.until("a refusal", () => answer !== undefined);
+  return answer;
+}
+
 const forwardUnanswered: Directed = {
   name: "service-forward-unanswered",
   rule: "§5 a forward that was not answered may have taken effect",
@@ -247,7 +261,7 @@ const forwardUnanswered: Directed = {
     for (const action of ["hold", "drop"] as const) {
       const key = stage.keyIn(shard, `bare-${action}`);
       const answers = stage[action]({ from: primary, to: leader, kind: "answer" });
-      const answer = call(stage, leader, setRequest(key, "x"));
+      const answer = setPastDeadline(stage, leader, key);
       answers.discard();
       const value = valueAt(stage, primary, key);
       const isWrong = value === "x" && isRefused(answer);
@@ -263,16 +277,7 @@ const writeUnacknowledged: Directed = {
     const { shard, primary } = castOf(stage);
     const key = stage.keyIn(shard, "bare");
     const acks = stage.hold({ to: primary, replication: aboutShard(shard, "ack") });
-    let answer: Attempt | undefined;
-    const { process, clock, cache } = stage.running(primary);
-    process.run("client", () => {
-      const deadline = instant(clock.now() + 200);
-      const options = { deadline, mayForward: true, epoch: 0 };
-      cache.execute(setRequest(key, "x"), options, (executed) => {
-        if (!executed.ok) answer = { kind: "error", error: executed.error };
-      });
-    });
-    stage.until("a refusal", () => answer !== undefined);
+    const answer = setPastDeadline(stage, primary, key);
     acks.release();
     stage.runFor(50);
     const value = valueAt(stage, primary, key);
