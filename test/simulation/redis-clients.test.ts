@@ -14,3 +14,8 @@ it("repeats a seed exactly", async () => {
   const trace = async () => (await runRedisClients("redis-clients:restart", 1)).traceHash;
   expect(await trace()).toBe(await trace());
 });
+
+it("does not let a pipelined WAIT confirm a write that no backup has", async () => {
+  const { failure } = await runRedisClients("redis-clients:deaf-primary", 12290008);
+  expect(failure).toBeUndefined();
+});

@@ -95,7 +95,7 @@ export class CommandPipeline {
     if (!this.#replies.isOrdered) return false;
     // Subscribers react by reading, perhaps from a replica or after a failover.
     // ⚑ publish-follows-writes
-    if (this.#unacknowledged > 0 && mayPublish(command, this.#client)) return true;
+    if (this.#unacknowledged > 0 && followsWrites(command, this.#client)) return true;
     return this.isBusy && !isStateless(command, args);
   }
 
@@ -407,7 +407,9 @@ function isStateless({ name }: Command, args: Args): boolean {
   return name === "ping" || name === "echo" || (name === "client" && upper(args[1]) === "CACHING");
 }
 
-function mayPublish(command: Command, client: Client): boolean {
+/** Those that may publish, and WAIT, which knows of a write only once that has completed. */
+function followsWrites(command: Command, client: Client): boolean {
+  if (command.name === "wait" || command.name === "waitaof") return true;
   if (command.name !== "exec") return command.group === "pubsub" || isScript(command);
-  return client.transaction?.queued.some((one) => mayPublish(one.command, client)) === true;
+  return client.transaction?.queued.some((one) => followsWrites(one.command, client)) === true;
 }
