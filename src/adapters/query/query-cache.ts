@@ -265,7 +265,7 @@ export class QueryCache {
   ): Plan | string {
     const scope = typeof options.scope === "function" ? options.scope() : options.scope;
     const isScopeFixed = scope !== undefined && scope === this.#options.scope;
-    const encode = (parts: unknown) => this.#codec.encode(parts);
+    const encode = (parts: unknown) => this.#codec.keyOf(parts);
     const given = { facts, board, analysis, options, scope, isScopeFixed, encode };
     const plan = planOf(this.#kind, query, given);
     if (typeof plan === "string") return this.warn(plan);

@@ -38,8 +38,8 @@ export type Circumstances = {
   readonly scope: string | undefined;
   /** Whether all callers have the same scope, and hence the role that the session shows. */
   readonly isScopeFixed: boolean;
-  /** @throws {Unkeepable} when something inside has no bytes */
-  readonly encode: (parts: unknown) => Uint8Array;
+  /** @throws {Unkeepable} when something inside cannot be part of a key */
+  readonly encode: (parts: unknown) => string;
 };
 
 export function planOf(kind: string, query: ReadQuery, given: Circumstances): Plan | string {
@@ -68,16 +68,16 @@ export function planOf(kind: string, query: ReadQuery, given: Circumstances): Pl
   if (tags.length > tagsMax) return `its result has ${tags.length} tags; the limit is ${tagsMax}`;
   // Drivers send a date in the process's time zone.
   const decoding = query.isUndecoded && !hasDate(values) ? undefined : facts.decoding;
-  let bytes: Uint8Array;
+  let text: string;
   try {
     // A caller must not get a result that another one has stored for longer, or with other tags.
-    bytes = encode([kind, facts.text, decoding, scope, versions, query.parts, ttl, grace, tags]);
+    text = encode([kind, facts.text, decoding, scope, versions, query.parts, ttl, grace, tags]);
   } catch (error) {
     return `its parameters cannot be serialized: ${(error as Error).message}`;
   }
   return {
     database: facts.database,
-    key: `${tables[0] ?? "none"} ${createHash("sha256").update(bytes).digest("base64url")}`,
+    key: `${tables[0] ?? "none"} ${createHash("sha256").update(text).digest("base64url")}`,
     tags,
     tables,
     paused: paused[0],

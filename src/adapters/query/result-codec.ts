@@ -36,6 +36,15 @@ export class ResultCodec {
     return Buffer.concat([Buffer.from([this.#hasMatch ? classesMark : plainMark]), bytes]);
   }
 
+  /**
+   * A text that is equal for equal values, and only for them. V8's format cannot serve as a key: it
+   * shows how arrays, numbers and strings are laid out, which changes when code is optimized.
+   * @throws {Unkeepable}
+   */
+  keyOf(parts: unknown): string {
+    return canonical(this.#pack(parts));
+  }
+
   /** Always new objects: the caller may change them. */
   decode(stored: Uint8Array): unknown {
     // Buffers inside would share the memory of what they were read from.
@@ -93,6 +102,20 @@ export class ResultCodec {
 }
 
 type Fields = Record<string, unknown>;
+
+function canonical(value: unknown): string {
+  if (typeof value === "string") return JSON.stringify(value);
+  if (typeof value === "bigint") return `${value}n`;
+  if (typeof value !== "object" || value === null) return Object.is(value, -0) ? "-0" : `${value}`;
+  if (value instanceof Date) return `Date(${value.getTime()})`;
+  if (value instanceof Uint8Array) {
+    return `${value.constructor.name}(${Buffer.from(value).toString("base64")})`;
+  }
+  if (!Array.isArray(value)) return `Object${canonical(Object.entries(value))}`;
+  let text = "[";
+  for (const one of value) text += `${canonical(one)},`;
+  return `${text}]`;
+}
 
 /** The same list, if all its parts stay what they are. */
 function mapped(list: unknown[], map: (one: unknown) => unknown): unknown[] {
