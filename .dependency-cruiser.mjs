@@ -66,6 +66,7 @@ const worldly = {
     "src/origin",
     "src/purge",
     "src/link",
+    "src/postgres",
     "src/service",
     "src/stream",
     "src/platform",
@@ -119,17 +120,12 @@ const worldly = {
     "src/gen",
   ],
   "src/purge": ["src/sdk", "src/model", "src/base", "src/gen"],
-  "src/link": [
-    "src/origin/database",
-    "src/origin/packages",
-    "src/sdk",
-    "src/changes",
-    "src/model",
-    "src/base",
-  ],
+  "src/postgres": ["src/changes", "src/model"],
+  "src/link": ["src/postgres", "src/sdk", "src/changes", "src/model", "src/base"],
   "src/origin": [
-    // The worker's file can start an import.
-    "src/importer",
+    // The origin worker can host an import. No other worker imports another.
+    "src/importer/index",
+    "src/postgres",
     "src/sdk",
     "src/changes",
     "src/ports",
@@ -139,7 +135,7 @@ const worldly = {
   ],
   cli: [
     "src/exporter",
-    "src/importer",
+    "src/importer/index",
     "src/sdk",
     // `cachectl size` charges items as the engine does.
     "src/cache/footprint",

@@ -3,8 +3,8 @@
 // is configured.
 
 import { type LogPosition, logPosition, positionText } from "../changes/log-position.js";
-import { Database, databaseTrouble } from "../origin/database.js";
-import { loadPg } from "../origin/packages.js";
+import { Database, databaseTrouble } from "../postgres/database.js";
+import { loadPg } from "../postgres/packages.js";
 import { flushWalQuery, walEndQuery } from "../sdk/query-board.js";
 import type { TargetSettings } from "./link-options.js";
 

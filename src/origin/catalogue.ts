@@ -2,8 +2,8 @@
 // fingerprint that reveals schema changes.
 
 import type { Catalogue } from "../changes/schema-snapshot.js";
+import type { Database } from "../postgres/database.js";
 import { keyKindSql } from "../sdk/query-board.js";
-import type { Database } from "./database.js";
 import type { MappedTable, OriginSettings } from "./origin-options.js";
 
 export type CatalogueQuestion = {

@@ -1,20 +1,20 @@
 // `holdfast origin check`: finds what prevents a worker from using a database, and the SQL that
 // fixes it.
 
+import { Database, databaseTrouble } from "../postgres/database.js";
+import { loadPg } from "../postgres/packages.js";
 import { type CacheClient, connect } from "../sdk/cache-client.js";
 import { type OriginFinding, tableInSql } from "./check/finding.js";
 import { fenceFindings, logFindings, rowFindings } from "./check/origin-trial.js";
 import { queryFindings } from "./check/query-findings.js";
 import { serverFindings, serverOf, versionMin } from "./check/server-findings.js";
 import { tableFindings } from "./check/table-findings.js";
-import { Database, databaseTrouble } from "./database.js";
 import {
   followedTables,
   type OriginOptions,
   type OriginSettings,
   originSettings,
 } from "./origin-options.js";
-import { loadPg } from "./packages.js";
 
 export type CheckOptions = {
   /** Writes nothing to the tables, not even what is undone at once. Default: false */

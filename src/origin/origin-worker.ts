@@ -9,6 +9,8 @@ import type { ChangeFeed } from "../changes/change-feed.js";
 import type { Targets } from "../changes/targets.js";
 import { clusterOf, Importer, type ImportStatus } from "../importer/index.js";
 import type { Logger } from "../ports/logger.js";
+import { cure, Database, databaseTrouble } from "../postgres/database.js";
+import { loadPg } from "../postgres/packages.js";
 import { type CacheClient, connect } from "../sdk/cache-client.js";
 import { NodeLinks, type NodeLinksParts } from "../sdk/node-links.js";
 import { Invalidations } from "./cdc/invalidations.js";
@@ -16,7 +18,6 @@ import { followLog } from "./cdc/log-stream.js";
 import { SlotInUse } from "./cdc/slot.js";
 import type { Gap } from "./cdc/table-watcher.js";
 import { anyStandby, serverOf } from "./check/server-findings.js";
-import { cure, Database, databaseTrouble } from "./database.js";
 import type { OriginInspection } from "./inspector.js";
 import {
   followedTables,
@@ -25,7 +26,6 @@ import {
   originSettings,
 } from "./origin-options.js";
 import { OriginTasks } from "./origin-tasks.js";
-import { loadPg } from "./packages.js";
 import { Fence } from "./sources/fence.js";
 import { sourcesOf } from "./sources/sources.js";
 

@@ -1,7 +1,7 @@
 // Detects row-level security that could hide rows from the worker. PostgreSQL omits such rows
 // silently, so the worker would report them as missing.
 
-import type { Database } from "./database.js";
+import type { Database } from "../postgres/database.js";
 
 /** Whether rows of the table may exist that the connection's user does not see. */
 export async function hidesRows(

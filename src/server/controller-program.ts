@@ -5,19 +5,11 @@ import { CertificateSecrets } from "../kubernetes/certificate-secrets.js";
 import { Controller } from "../kubernetes/controller.js";
 import { RollingUpdate } from "../kubernetes/rolling-update.js";
 import { ScaleDown } from "../kubernetes/scale-down.js";
-import { onEndSignal } from "../platform/end-signals.js";
 import { openPinoLogger } from "../platform/pino-logger.js";
 import { issue, makeAuthority } from "./certificates/authority.js";
 import { defaultDays } from "./certificates/certificate-files.js";
-import { printFailure } from "./config/failure.js";
-import {
-  type FlagSpecs,
-  type Flags,
-  helpFlag,
-  helpText,
-  parseFlags,
-  UsageError,
-} from "./config/flags.js";
+import { type FlagSpecs, type Flags, UsageError } from "./config/flags.js";
+import { runProgram } from "./worker-program.js";
 
 const specs: FlagSpecs = {
   name: { value: "NAME", help: "name of the StatefulSet and its headless service" },
@@ -28,16 +20,10 @@ const specs: FlagSpecs = {
     help: "directory with ca.pem, client-admin.pem and client-admin.key (default: no TLS)",
   },
   issue: { help: "issue certificates into the secrets NAME-authority, NAME-tls and NAME-admin" },
-  help: helpFlag,
 };
 const summary = "Issue certificates, roll out updates and remove scaled-down nodes in Kubernetes.";
 
-async function run(words: readonly string[]): Promise<void> {
-  const flags = parseFlags(words, specs);
-  if (flags.has("help")) {
-    process.stdout.write(helpText("controller", summary, specs));
-    return;
-  }
+async function run(flags: Flags): Promise<void> {
   const [name, namespace] = [labelIn(flags, "name"), labelIn(flags, "namespace")];
   const logger = openPinoLogger({ onLost: () => undefined });
   const api = new KubernetesApi({
@@ -83,9 +69,4 @@ function labelIn(flags: Flags, flag: string): string {
   throw new UsageError(`--${flag} "${text}" is not 1-63 characters of a-z 0-9 -`);
 }
 
-for (const stream of [process.stdout, process.stderr]) stream.on("error", () => undefined);
-onEndSignal(() => process.exit(0));
-run(process.argv.slice(3)).catch((error: unknown) => {
-  printFailure(error);
-  process.exit(error instanceof UsageError ? 2 : 1);
-});
+void runProgram({ usage: "controller", summary, flags: specs, run });

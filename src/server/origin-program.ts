@@ -1,42 +1,39 @@
 // `holdfast origin`: runs an origin worker, which keeps the cache in sync with a database.
 // `holdfast origin check` only verifies the database's setup.
 
-import { HttpServer } from "../api/http/server.js";
-import { databaseTrouble } from "../origin/database.js";
 import { checkOrigin } from "../origin/origin-check.js";
 import { type OriginOptions, originSettings } from "../origin/origin-options.js";
 import { type OriginStatus, OriginWorker } from "../origin/origin-worker.js";
-import { onEndSignal } from "../platform/end-signals.js";
-import { openPinoLogger } from "../platform/pino-logger.js";
-import { PrometheusMetrics } from "../platform/prometheus-metrics.js";
-import { printFailure } from "./config/failure.js";
-import { type FlagSpecs, helpFlag, helpText, parseFlags, UsageError } from "./config/flags.js";
-import { readWorkerFile, type WorkerFile } from "./config/worker-file.js";
+import type { PrometheusMetrics } from "../platform/prometheus-metrics.js";
+import type { Logger } from "../ports/logger.js";
+import { databaseTrouble } from "../postgres/database.js";
+import { type FlagSpecs, type Flags, UsageError } from "./config/flags.js";
+import type { WorkerFile } from "./config/worker-file.js";
+import {
+  type RunningWorker,
+  readConfig,
+  runProgram,
+  serveWorker,
+  showTotals,
+} from "./worker-program.js";
 
 const flags: FlagSpecs = {
   config: { value: "FILE", help: "YAML file with cache, postgres, publication and tables" },
   "read-only": { help: "with check: skip the trial writes, which are rolled back" },
-  help: helpFlag,
 };
 
 const summary =
   "Run an origin worker: invalidate items when PostgreSQL rows change, and serve read-through " +
   "and write-through namespaces. With check, print the SQL that the database still needs.";
 
-async function run(words: readonly string[]): Promise<void> {
-  const isCheck = words[0] === "check";
-  const given = parseFlags(isCheck ? words.slice(1) : words, flags);
-  if (given.has("help")) {
-    process.stdout.write(helpText("origin [check]", summary, flags));
-    return;
-  }
-  const path = given.get("config");
-  if (path === undefined) throw new UsageError("--config FILE is required; see --help");
-  const file = readWorkerFile(path, process.env, originSettings);
+const isCheck = process.argv[3] === "check";
+
+async function run(given: Flags): Promise<void> {
+  const file = readConfig(given, originSettings);
   const isReadOnly = given.has("read-only");
   if (isReadOnly && !isCheck) throw new UsageError("--read-only requires holdfast origin check");
   if (isCheck) await check(file, isReadOnly);
-  else await work(file);
+  else await serveWorker(file, start);
 }
 
 /** Prints SQL, with the reasons as comments. Exits with 1 if a worker could not run. */
@@ -50,34 +47,17 @@ async function check({ options }: WorkerFile<OriginOptions>, isReadOnly: boolean
   process.exitCode = findings.some(({ isNeeded }) => isNeeded) ? 1 : 0;
 }
 
-async function work({ options, http }: WorkerFile<OriginOptions>): Promise<void> {
-  const metrics = new PrometheusMetrics();
-  const logger = openPinoLogger({
-    onLost: (lines) => metrics.count("holdfast_log_lines_lost_total", lines),
-  });
-  for (const { problem, cure, isNeeded } of await checkOrigin(options, { isReadOnly: true }).catch(
-    () => [],
-  )) {
+async function start(options: OriginOptions, logger: Logger): Promise<RunningWorker> {
+  const findings = await checkOrigin(options, { isReadOnly: true }).catch(() => []);
+  for (const { problem, cure, isNeeded } of findings) {
     logger[isNeeded ? "error" : "warn"](problem, { cure });
   }
   const worker = await OriginWorker.start(options, { logger });
-  const server = new HttpServer({
+  return {
     notReady: () => notReady(worker.status()),
-    metricsType: metrics.contentType,
-    metrics: () => {
-      measure(worker.status(), metrics);
-      return metrics.text();
-    },
-  });
-  if (http !== undefined) await server.listen(http);
-  onEndSignal(() => {
-    const closing = Promise.all([worker.close({ keepsPosition: true }), server.close()]);
-    const done = (): void => {
-      logger.flush();
-      process.exit(0);
-    };
-    closing.then(done, done);
-  });
+    measure: (metrics) => measure(worker.status(), metrics),
+    close: () => worker.close({ keepsPosition: true }),
+  };
 }
 
 const importGauges = [
@@ -88,17 +68,15 @@ const importGauges = [
 ] as const;
 
 function measure(status: OriginStatus, metrics: PrometheusMetrics): void {
-  const { changes, invalidated, loads, writes, failures, inspected, wrong } = status;
-  const total = (name: string, value: number): void => {
-    metrics.show({ name, kind: "counter" }, [{ labels: {}, value }]);
-  };
-  total("holdfast_origin_changes_total", changes);
-  total("holdfast_origin_invalidated_total", invalidated);
-  total("holdfast_origin_loads_total", loads);
-  total("holdfast_origin_writes_total", writes);
-  total("holdfast_origin_failures_total", failures);
-  total("holdfast_origin_inspected_total", inspected);
-  total("holdfast_origin_wrong_total", wrong);
+  showTotals(metrics, {
+    holdfast_origin_changes_total: status.changes,
+    holdfast_origin_invalidated_total: status.invalidated,
+    holdfast_origin_loads_total: status.loads,
+    holdfast_origin_writes_total: status.writes,
+    holdfast_origin_failures_total: status.failures,
+    holdfast_origin_inspected_total: status.inspected,
+    holdfast_origin_wrong_total: status.wrong,
+  });
   metrics.gauge("holdfast_origin_following", status.state === "following" ? 1 : 0);
   metrics.gauge("holdfast_origin_lag_bytes", status.lagBytes);
   for (const [name, field] of importGauges) {
@@ -115,9 +93,11 @@ function notReady({ state, trouble }: OriginStatus): string | undefined {
   return state === "following" || state === "waiting" ? undefined : (trouble ?? state);
 }
 
-for (const stream of [process.stdout, process.stderr]) stream.on("error", () => undefined);
-onEndSignal(() => process.exit(0));
-run(process.argv.slice(3)).catch((error: unknown) => {
-  printFailure(databaseTrouble(error));
-  process.exit(error instanceof UsageError ? 2 : 1);
+void runProgram({
+  usage: "origin [check]",
+  summary,
+  flags,
+  args: process.argv.slice(isCheck ? 4 : 3),
+  run,
+  describeError: databaseTrouble,
 });

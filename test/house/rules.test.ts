@@ -79,6 +79,8 @@ describe("the layer rules", () => {
     "floor-server": ["src/server/side.ts", 'import { a } from "../sdk/index.js";'],
     "floor-api": ["src/api/grpc/up.ts", 'import { a } from "../../server/main.js";'],
     "floor-redis": ["src/redis/up.ts", 'import { a } from "../service/service.js";'],
+    "floor-link": ["src/link/side.ts", 'import { a } from "../origin/catalogue.js";'],
+    "floor-origin": ["src/origin/side.ts", 'import { a } from "../importer/copier.js";'],
     "floor-purge": ["src/purge/side.ts", 'import { a } from "../service/service.js";'],
     "stack-api-resp": ["src/api/resp/up.ts", 'import { a } from "../grpc/up.js";'],
     "stack-redis-types": ["src/redis/types/up.ts", 'import { a } from "../up.js";'],
@@ -99,6 +101,8 @@ describe("the layer rules", () => {
     "src/platform/clock.ts":
       'import pino from "pino";\nimport "node:fs";\nexport const a = pino;\n',
     "src/ports/clock.ts": "export interface Clock { now(): number }\n",
+    "src/origin/catalogue.ts": named("a"),
+    "src/importer/copier.ts": named("a"),
     "src/raft/raft.ts": named("a"),
     "src/sdk/index.ts": 'import { a } from "../gen/messages.js";\nexport { a };\n',
     "src/server/main.ts": 'import { a } from "../service/service.js";\nexport { a };\n',

@@ -34,6 +34,7 @@ export const floors = {
     "origin",
     "importer",
     "exporter",
+    "postgres",
     "purge",
     "link",
     "kubernetes",

@@ -2,8 +2,8 @@
 // for locks.
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { pictureOf } from "../../src/origin/catalogue.js";
-import { Database } from "../../src/origin/database.js";
-import { loadPg } from "../../src/origin/packages.js";
+import { Database } from "../../src/postgres/database.js";
+import { loadPg } from "../../src/postgres/packages.js";
 import { noPostgres, OwnPostgres, postgresPrograms } from "./own-postgres.js";
 
 const isMissing = postgresPrograms() === undefined;

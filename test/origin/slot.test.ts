@@ -1,7 +1,7 @@
 // Which replication slots a worker drops, without a database.
 import { expect, it } from "vitest";
 import { sweepSlots } from "../../src/origin/cdc/slot.js";
-import type { Database } from "../../src/origin/database.js";
+import type { Database } from "../../src/postgres/database.js";
 
 it("drops a slot that nobody uses, but not while its worker only starts again", async () => {
   let unused = ["brief", "left"];

@@ -1,11 +1,11 @@
 // Under which keys the rows of a table are loaded, without a database.
 import { expect, it } from "vitest";
 import { Template } from "../../src/changes/template.js";
-import type { Database } from "../../src/origin/database.js";
-import type { Pg } from "../../src/origin/packages.js";
 import { Fence } from "../../src/origin/sources/fence.js";
 import { UnknownOutcome } from "../../src/origin/sources/source.js";
 import { TableSource } from "../../src/origin/sources/table-source.js";
+import type { Database } from "../../src/postgres/database.js";
+import type { Pg } from "../../src/postgres/packages.js";
 
 const pg = { escapeIdentifier: (name: string) => `"${name}"` } as unknown as Pg;
 const mapped = { schema: "public", table: "users", mappings: [] };

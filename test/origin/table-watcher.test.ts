@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import type { LogPosition } from "../../src/changes/log-position.js";
 import { snapshotOf } from "../../src/changes/log-position.js";
 import { TableWatcher } from "../../src/origin/cdc/table-watcher.js";
-import type { Database } from "../../src/origin/database.js";
+import type { Database } from "../../src/postgres/database.js";
 
 it("waits for replicas that have what was committed after the picture, too", async () => {
   const over = new AbortController();

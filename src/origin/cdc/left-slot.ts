@@ -5,8 +5,8 @@
 import { once } from "node:events";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Client } from "pg";
-import { connectionTo } from "../database.js";
-import type { Pg } from "../packages.js";
+import { connectionTo } from "../../postgres/database.js";
+import type { Pg } from "../../postgres/packages.js";
 
 const heldS = 120;
 /** Milliseconds that this may take: somebody waits for the worker's end. */

@@ -12,6 +12,7 @@ import {
   nameOf,
   type SchemaSnapshot,
 } from "../../changes/schema-snapshot.js";
+import { cure, type Database, databaseTrouble } from "../../postgres/database.js";
 import {
   type QueryBoard as Board,
   columnTag,
@@ -28,7 +29,6 @@ import {
   valueTag,
   wholeTag,
 } from "../../sdk/query-board.js";
-import { cure, type Database, databaseTrouble } from "../database.js";
 import { isAt, type OriginSettings } from "../origin-options.js";
 import { type Relation, relationsOf, writersOf } from "./relations.js";
 import type { UnreadTables } from "./unread-tables.js";

@@ -6,6 +6,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { type LogPosition, logPosition } from "../../changes/log-position.js";
 import { CacheError } from "../../model/cache-error.js";
+import type { Database } from "../../postgres/database.js";
 import type { NamespaceClient } from "../../sdk/namespace-client.js";
 import {
   boardKey,
@@ -16,7 +17,6 @@ import {
   type QueryBoard,
   walEndQuery,
 } from "../../sdk/query-board.js";
-import type { Database } from "../database.js";
 
 export type QueryHeartbeatParts = {
   readonly database: Pick<Database, "rows">;

@@ -5,6 +5,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { ChangeFeed } from "../../changes/change-feed.js";
 import { type LogPosition, logPosition, positionText } from "../../changes/log-position.js";
 import { Targets } from "../../changes/targets.js";
+import { type Database, databaseTrouble } from "../../postgres/database.js";
 import type { CacheClient } from "../../sdk/cache-client.js";
 import { json } from "../../sdk/codec.js";
 import type { NamespaceClient } from "../../sdk/namespace-client.js";
@@ -20,7 +21,6 @@ import {
   watermarkKey,
   writersKey,
 } from "../../sdk/query-board.js";
-import { type Database, databaseTrouble } from "../database.js";
 import type { OriginSettings } from "../origin-options.js";
 import { NearConfirmation } from "./near-confirmation.js";
 import { QueryBoard, tableOfFeedNamespace } from "./query-board.js";

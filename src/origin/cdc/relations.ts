@@ -1,6 +1,7 @@
 // Reads the catalog facts about all tables and views that query caching needs: what else a write
 // changes (cascades, triggers), and what besides rows a result depends on (policies, functions).
 
+import type { Database } from "../../postgres/database.js";
 import {
   type FollowedTable,
   type KeyColumn,
@@ -8,7 +9,6 @@ import {
   partitionReason,
   type ViewParts,
 } from "../../sdk/query-board.js";
-import type { Database } from "../database.js";
 
 export type Relation = Pick<FollowedTable, "columns" | "changes"> & {
   readonly name: string;

@@ -3,7 +3,7 @@
 
 import type { LogPosition } from "../../changes/log-position.js";
 import { CacheError } from "../../model/cache-error.js";
-import { type Database, databaseTrouble } from "../database.js";
+import { type Database, databaseTrouble } from "../../postgres/database.js";
 
 /** Why a replica gives no answer; undefined = it does. */
 export type OnAbsent = (reason: string | undefined) => void;

@@ -5,8 +5,8 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { Client } from "pg";
 import { type LogPosition, logPosition } from "../../changes/log-position.js";
 import { nextSlotStep, slotFamily, slotLine, slotName } from "../../changes/slot-start.js";
+import type { Database, ListedSlot } from "../../postgres/database.js";
 import { type CatalogueQuestion, glanceAt } from "../catalogue.js";
-import type { Database, ListedSlot } from "../database.js";
 import type { OriginSettings } from "../origin-options.js";
 
 export type SlotParts = {

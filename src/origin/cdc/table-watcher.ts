@@ -19,11 +19,11 @@ import {
   type WatchFacts,
 } from "../../changes/table-watch.js";
 import { Targets } from "../../changes/targets.js";
+import type { Database } from "../../postgres/database.js";
+import { serverCode } from "../../postgres/server-errors.js";
 import { queriesName } from "../../sdk/query-board.js";
 import { glanceAt, lookAt, neverFilled } from "../catalogue.js";
-import type { Database } from "../database.js";
 import type { OriginSettings } from "../origin-options.js";
-import { serverCode } from "../server-errors.js";
 import { type OpenSlot, waitingFor } from "./slot.js";
 
 export type TableWatcherParts = {

@@ -3,11 +3,11 @@
 // back. Short timeouts keep it from blocking other sessions.
 
 import type { ClientConfig, PoolClient } from "pg";
-import { connectionTo, type Database, databaseTrouble } from "../database.js";
+import { connectionTo, type Database, databaseTrouble } from "../../postgres/database.js";
+import type { Pg } from "../../postgres/packages.js";
+import { serverCode } from "../../postgres/server-errors.js";
 import type { MappedTable, OriginSettings } from "../origin-options.js";
-import type { Pg } from "../packages.js";
 import { hidesRows } from "../row-security.js";
-import { serverCode } from "../server-errors.js";
 import { fenceTables } from "../sources/fence.js";
 import { TableRows } from "../sources/table-rows.js";
 import { better, needed, type OriginFinding, quoted, tableInSql } from "./finding.js";

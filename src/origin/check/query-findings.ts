@@ -2,9 +2,9 @@
 // PostgreSQL rejects while they are, or whose old values the WAL lacks. No suggested SQL makes
 // PostgreSQL reject a write, on a present table or a later one.
 
+import type { Database } from "../../postgres/database.js";
 import { pictureOf } from "../catalogue.js";
 import { taggedColumnsSql } from "../cdc/relations.js";
-import type { Database } from "../database.js";
 import { isAt, type OriginSettings } from "../origin-options.js";
 import { better, needed, type OriginFinding, quoted, tableInSql } from "./finding.js";
 

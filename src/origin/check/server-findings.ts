@@ -1,6 +1,6 @@
 // Checks the PostgreSQL server settings and role privileges that logical replication requires.
 
-import type { Database } from "../database.js";
+import type { Database } from "../../postgres/database.js";
 import { type OriginFinding, quoted } from "./finding.js";
 
 export type Server = {

@@ -1,7 +1,7 @@
 // Catalog queries about a mapped table and its publication, for `holdfast origin check`.
 
 import type { SchemaSnapshot } from "../../changes/schema-snapshot.js";
-import type { Database } from "../database.js";
+import type { Database } from "../../postgres/database.js";
 import type { MappedTable } from "../origin-options.js";
 
 export type Publication = {

@@ -2,8 +2,8 @@
 // so that applying their SQL never makes PostgreSQL reject other sessions' writes.
 
 import { nameOf } from "../../changes/schema-snapshot.js";
+import type { Database } from "../../postgres/database.js";
 import { pictureOf } from "../catalogue.js";
-import type { Database } from "../database.js";
 import type { OriginSettings } from "../origin-options.js";
 import { needed, type OriginFinding, quoted, tableInSql } from "./finding.js";
 import { generatedOption, identityFindings, wantsAll } from "./identity-findings.js";

@@ -4,7 +4,7 @@
 import type { PoolClient } from "pg";
 import type { FlushPart } from "../../model/flush.js";
 import { slotOf } from "../../model/slot.js";
-import type { Database } from "../database.js";
+import type { Database } from "../../postgres/database.js";
 
 /** The tables of the fence. A cache that was set up later has a higher generation. */
 export const fenceTables = `CREATE SCHEMA IF NOT EXISTS holdfast;

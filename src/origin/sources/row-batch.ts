@@ -4,7 +4,7 @@
 import type { PoolClient } from "pg";
 import type { Template } from "../../changes/template.js";
 import type { Flushed, FlushPart, FlushRow, RefusedRow } from "../../model/flush.js";
-import { isOfLock, isOfRow, isOfValue, serverCode } from "../server-errors.js";
+import { isOfLock, isOfRow, isOfValue, serverCode } from "../../postgres/server-errors.js";
 import { exchange, type IndexName, indexIn } from "./row-swaps.js";
 import {
   KeptRowError,

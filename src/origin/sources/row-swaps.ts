@@ -2,7 +2,7 @@
 // violate the unique constraint.
 
 import type { PoolClient } from "pg";
-import { isOfRow, serverCode } from "../server-errors.js";
+import { isOfRow, serverCode } from "../../postgres/server-errors.js";
 import type { NewRow, TableRows } from "./table-rows.js";
 
 /** PostgreSQL's code for a value that a unique index has already. */

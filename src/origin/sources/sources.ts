@@ -1,9 +1,9 @@
 // Builds the source of each namespace that a worker is configured for, from its table mappings and
 // HTTP services.
 
-import type { Database } from "../database.js";
+import type { Database } from "../../postgres/database.js";
+import type { Pg } from "../../postgres/packages.js";
 import type { OriginSettings } from "../origin-options.js";
-import type { Pg } from "../packages.js";
 import type { Fence } from "./fence.js";
 import { ServiceSource } from "./service-source.js";
 import type { Source } from "./source.js";

@@ -1,6 +1,6 @@
 // Reads the column metadata of a table that writes need.
 
-import type { Database } from "../database.js";
+import type { Database } from "../../postgres/database.js";
 
 export type Column = {
   readonly name: string;

@@ -7,9 +7,9 @@ import type { PoolClient } from "pg";
 import { fromUtf8, utf8 } from "../../base/bytes.js";
 import { jsonParts } from "../../base/json-parts.js";
 import type { Template } from "../../changes/template.js";
-import type { Database } from "../database.js";
+import type { Database } from "../../postgres/database.js";
+import type { Pg } from "../../postgres/packages.js";
 import type { MappedTable } from "../origin-options.js";
-import type { Pg } from "../packages.js";
 import { type Column, columnsOf } from "./table-columns.js";
 
 /** An item's value, and the columns of its key as text. */

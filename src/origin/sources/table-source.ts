@@ -4,10 +4,10 @@
 import { utf8 } from "../../base/bytes.js";
 import type { Template } from "../../changes/template.js";
 import type { Flushed, FlushPart } from "../../model/flush.js";
-import type { Database } from "../database.js";
+import type { Database } from "../../postgres/database.js";
+import { isRefusedCommit, serverCode } from "../../postgres/server-errors.js";
 import type { MappedTable } from "../origin-options.js";
 import { hiddenRows, hidesRows } from "../row-security.js";
-import { isRefusedCommit, serverCode } from "../server-errors.js";
 import { type Fence, OutdatedParts } from "./fence.js";
 import { keyValuesIn, RowBatch, untaken } from "./row-batch.js";
 import { type Source, type SourceItem, UnknownOutcome } from "./source.js";

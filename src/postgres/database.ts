@@ -1,4 +1,4 @@
-// The origin worker's PostgreSQL connection pool, with cancellable queries, transactions and
+// The workers' PostgreSQL connection pool, with cancellable queries, transactions and
 // replication slot helpers. All data is passed as query parameters.
 
 import type { Pool, PoolClient, PoolConfig } from "pg";

@@ -1,4 +1,4 @@
-// Loads the optional PostgreSQL packages on first use, since only origin workers need them.
+// Loads the optional PostgreSQL packages on first use, since only workers need them.
 
 import type * as PgModule from "pg";
 import type * as ReplicationModule from "pg-logical-replication";
