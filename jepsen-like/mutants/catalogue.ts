@@ -28,6 +28,7 @@ import { serviceMutants } from "./catalogue-service.js";
 import { splitMutants } from "./catalogue-splits.js";
 import { stepMutants } from "./catalogue-steps.js";
 import { streamMutants } from "./catalogue-stream.js";
+import { tagMutants } from "./catalogue-tags.js";
 import { upgradeMutants } from "./catalogue-upgrades.js";
 import { writeBehindMutants } from "./catalogue-write-behind.js";
 import type { Mutant } from "./mutant.js";
@@ -49,6 +50,7 @@ export const catalogue: readonly Mutant[] = [
   ...serviceMutants,
   ...copyReadMutants,
   ...nearMutants,
+  ...tagMutants,
   ...hotKeyMutants,
   ...loadMutants,
   ...originMutants,

@@ -22,6 +22,7 @@ import { FanOut } from "./fan-out.js";
 import { PeerPolls } from "./peer-polls.js";
 import { ReachObserver } from "./reach.js";
 import { appliedMsOf, Receipts } from "./receipts.js";
+import { Rounds } from "./rounds.js";
 import { Subscriptions } from "./subscriptions.js";
 
 /** The targets of an invalidation: keys, tags or the whole namespace. */
@@ -85,6 +86,8 @@ export class InvalidationService {
   readonly #node: DataNode;
   readonly #cache: CacheService;
   readonly #fanOut: FanOut;
+  readonly #rounds: Rounds<Invalidation, Invalidated>;
+  #isStopped = false;
   readonly #slots: OneSlots;
   /** The near caches that follow this node's shards. */
   readonly subscriptions: Subscriptions;
@@ -101,6 +104,11 @@ export class InvalidationService {
     const observer = new ReachObserver(node, this.subscriptions);
     this.#fanOut = new FanOut(node, cache, observer);
     this.receipts = new Receipts(node, observer);
+    this.#rounds = new Rounds(node.timers, (round, respond) => this.#run(round, respond));
+    node.onStop(() => {
+      this.#isStopped = true;
+      this.#rounds.flush();
+    });
   }
 
   /** Invalidates the targets. Calls `respond` once, by the deadline at the latest. */
@@ -131,8 +139,11 @@ export class InvalidationService {
     const problem = problemOf(invalidation);
     if (problem !== undefined) {
       respond({ ok: false, error: new CacheError(problem.code, problem.message) });
-      return;
-    }
+    } else if (invalidation.tags.length === 0 || this.#isStopped) this.#run(invalidation, respond);
+    else this.#rounds.add(groupOf(invalidation), invalidation, respond);
+  }
+
+  #run(invalidation: Invalidation, respond: (result: Invalidated) => void): void {
     const { namespace, keys, soft, deadline } = invalidation;
     const shardParts = keys.length > 0 ? [] : this.#shardParts(invalidation);
     let open = keys.length + shardParts.length;
@@ -256,6 +267,10 @@ export class InvalidationService {
     const achieved = "achieved" in reply ? reply.achieved : 1;
     return { shard, slots: reached, epoch, sequence, achieved, error: undefined, missing: [] };
   }
+}
+
+function groupOf({ namespace, soft, wait, local = false, region = "" }: Invalidation): string {
+  return JSON.stringify([namespace, soft, wait, local, region]);
 }
 
 function waitsBeyondInSync({ wait }: Invalidation): boolean {

@@ -1,0 +1,82 @@
+// Combines concurrent tag invalidations into rounds (group commit), so that they share their peer
+// calls, replication frames and receipt. A call only joins a round that has not started: a running
+// one may have passed a shard before the caller changed its database.
+
+import { earlier, type Instant } from "../../base/time.js";
+import { limits } from "../../model/limits.js";
+import type { Timer, Timers } from "../../ports/timers.js";
+
+/** What a round needs to know of an invalidation. */
+type Call = { readonly tags: readonly string[]; readonly deadline: Instant };
+
+type Round<Request, Result> = {
+  readonly first: Request;
+  readonly tags: Set<string>;
+  readonly callers: ((result: Result) => void)[];
+  deadline: Instant;
+};
+
+/** The longest wait for a running round, which may be stuck or wait for another region. */
+const delayMsMax = 5;
+/** A round ends at its callers' earliest deadline, so theirs must be this close to the first. */
+const deadlineSpreadMs = 25;
+
+export class Rounds<Request extends Call, Result> {
+  readonly #timers: Timers;
+  readonly #run: (request: Request, respond: (result: Result) => void) => void;
+  #waiting: Round<Request, Result>[] = [];
+  /** The last waiting round of each group. */
+  readonly #joinable = new Map<string, Round<Request, Result>>();
+  /** The unfinished rounds among those that were started last. */
+  #running = { count: 0 };
+  #timer: Timer | undefined;
+
+  constructor(timers: Timers, run: (request: Request, respond: (result: Result) => void) => void) {
+    this.#timers = timers;
+    this.#run = run;
+  }
+
+  /** @param group equal for requests that differ only in their tags and deadlines */
+  add(group: string, request: Request, respond: (result: Result) => void): void {
+    const { tags, deadline } = request;
+    let round = this.#joinable.get(group);
+    if (round === undefined || !fits(round, request)) {
+      round = { first: request, tags: new Set(), callers: [], deadline };
+      this.#joinable.set(group, round);
+      if (this.#waiting.push(round) === 1) this.#schedule();
+    }
+    for (const tag of tags) round.tags.add(tag);
+    round.deadline = earlier(round.deadline, deadline);
+    round.callers.push(respond);
+  }
+
+  /** Starts the waiting rounds now. */
+  readonly flush = (): void => {
+    const rounds = this.#waiting;
+    if (rounds.length === 0) return;
+    this.#timer?.cancel();
+    this.#timer = undefined;
+    this.#waiting = [];
+    // ⚑ running-round-is-closed
+    this.#joinable.clear();
+    const running = { count: rounds.length };
+    this.#running = running;
+    for (const { first, tags, deadline, callers } of rounds) {
+      this.#run({ ...first, tags: [...tags], deadline }, (result) => {
+        running.count--;
+        if (this.#running.count === 0 && this.#timer !== undefined) this.#schedule();
+        for (const respond of callers) respond(result);
+      });
+    }
+  };
+
+  #schedule(): void {
+    if (this.#running.count === 0) this.#timers.soon(this.flush);
+    else this.#timer = this.#timers.after(delayMsMax, this.flush);
+  }
+}
+
+function fits({ first, tags }: Pick<Round<Call, never>, "first" | "tags">, call: Call): boolean {
+  const hasRoom = tags.size + call.tags.length <= limits.invalidateTargetsMax;
+  return hasRoom && Math.abs(call.deadline - first.deadline) <= deadlineSpreadMs;
+}
