@@ -34,7 +34,7 @@ import { commutesWith, deferGroup, mayDefer } from "./large-groups.js";
 import type { LoadLeases } from "./load-leases.js";
 import type { Namespace } from "./namespace.js";
 import type { NewItem } from "./node-memory.js";
-import { pagesWritten } from "./page-edits.js";
+import { editInPlace, planPages } from "./page-edits.js";
 import type { ShardState } from "./shard-state.js";
 import { dirtyContent, dirtyRowOf } from "./write/behind.js";
 
@@ -226,7 +226,7 @@ function applyGroup(state: ShardState, record: GroupRecord, context: ApplyContex
   const { sequence } = context;
   const used = running(state, namespace, record.kind);
   const pages = record.kind === "paged-group" ? record.pages : [];
-  const written = pages.length === 0 ? [] : pagesWritten(state, used, pages, sequence);
+  const { written, inPlace } = planPages(state, used, pages, sequence);
   const sets: NewItem[] = [...written];
   for (const one of changes) if (one.kind === "set") sets.push({ key: one.key, item: one });
   if (sets.length > written.length) state.own(used);
@@ -234,6 +234,7 @@ function applyGroup(state: ShardState, record: GroupRecord, context: ApplyContex
   const hasRoom = record.isOwned === true && memory.hasRoomForAll(sets, sequence);
   // ⚑ group-fits-whole
   if (!hasRoom && !memory.keepRoomForAll(sets, sequence)) throw memory.groupTooLarge(sets.length);
+  if (inPlace.length > 0) editInPlace(state, used, inPlace, sequence);
   // ⚑ step-is-remembered
   if (dedupe !== undefined) state.dedupe.record(dedupe, sequence, insync, result?.slice());
   if (record.isOwned === true && mayDefer(state, used, record, sets)) {

@@ -37,8 +37,6 @@ export type Owner = {
 export type NewItem = {
   readonly key: Uint8Array;
   readonly item: ItemContent;
-  /** The one that it replaces, if that is known. It needs no memory where that has enough. */
-  readonly present?: Handle;
 };
 
 /** Items of a dropped store, which are freed gradually. */
@@ -217,15 +215,12 @@ export class NodeMemory {
    */
   keepRoomForAll(items: readonly NewItem[], version: Sequence): boolean {
     const [only] = items;
-    if (items.length === 1 && only !== undefined && only.present === undefined) {
+    if (items.length === 1 && only !== undefined) {
       return this.keepRoom(only.key.length, only.item, version);
     }
     const { room } = this.layout;
     room.release();
-    for (const { key, item, present = none } of items) {
-      const isThere =
-        present !== none && this.layout.hasRoomFor(present, key.length, item, version);
-      if (isThere) continue;
+    for (const { key, item } of items) {
       const content = this.layout.contentOf(key.length, item, version);
       if (room.keepMore(content) || this.#makeRoom(() => room.keepMore(content))) continue;
       room.release();

@@ -1,7 +1,9 @@
 // Large Redis collections are stored in pages, and their changes are replicated as edits to those
-// pages. This file applies such edits to compute the new pages (PROTOCOL §18).
+// pages. This file applies such edits, in place if the page keeps its size class (PROTOCOL §18).
+// Hot path: bench:mix.
 
 import { copyBytes, pooledBytes, pooledCopy } from "../base/byte-pool.js";
+import { emptyBytes } from "../base/bytes.js";
 import type { PageChange, PageEdit } from "../model/data-record.js";
 import { rareFields } from "../model/data-record.js";
 import type { Sequence } from "../model/ids.js";
@@ -16,15 +18,37 @@ export function pageItem(value: Uint8Array, stamp: Sequence): NewItem["item"] {
   return { value, stamp, expiresAt, tags, graceMs, sourceVersion, insync, pages };
 }
 
-/** The pages that the record writes or edits, with their new contents. */
-export function pagesWritten(
+type EditedPage = Extract<PageChange, { kind: "edit" }>;
+
+/** Whether the record with this sequence can edit a stored page without new memory. */
+export function fitsInPlace(
+  { items }: ShardState,
+  page: Handle,
+  edits: readonly PageEdit[],
+  sequence: Sequence,
+): boolean {
+  items.locate(page);
+  let { length } = items;
+  let peak = length;
+  for (const { at, removed, added } of edits) {
+    // The bytes after the page belong to other items.
+    if (at + removed > length) return false;
+    length += added.length - removed;
+    if (length > peak) peak = length;
+  }
+  return items.isEditable(page, length, peak) && items.hasEpochCode(sequence);
+}
+
+/** Divides a record's pages into those that need memory and the others. It changes none. */
+export function planPages(
   state: ShardState,
   namespace: Namespace,
   changes: readonly PageChange[],
   sequence: Sequence,
-): NewItem[] {
-  reusePageBuffers();
+): { readonly written: readonly NewItem[]; readonly inPlace: readonly EditedPage[] } {
+  if (changes.length > 0) reusePageBuffers();
   const written: NewItem[] = [];
+  const inPlace: EditedPage[] = [];
   for (const change of changes) {
     const { key } = change;
     if (change.kind === "write") written.push({ key, item: pageItem(change.value, sequence) });
@@ -32,10 +56,31 @@ export function pagesWritten(
     const page = state.find(namespace, key);
     // This copy is still being filled, and gets the page as it is after this record.
     if (page === none) continue;
-    const value = edited(viewOf(state, page), change.edits, false, pageBuffer);
-    written.push({ key, item: pageItem(value, sequence), present: page });
+    if (fitsInPlace(state, page, change.edits, sequence)) inPlace.push(change);
+    else {
+      const value = edited(viewOf(state, page), change.edits, 0, false, pageBuffer);
+      written.push({ key, item: pageItem(value, sequence) });
+    }
   }
-  return written;
+  return { written, inPlace };
+}
+
+/** It cannot be undone, so call it only when the rest of the record is certain to fit. */
+export function editInPlace(
+  state: ShardState,
+  namespace: Namespace,
+  pages: readonly EditedPage[],
+  sequence: Sequence,
+): void {
+  const { items } = state;
+  const fields = pageItem(emptyBytes, sequence);
+  for (const { key, edits } of pages) {
+    // Reserving memory may have moved the page since it was planned.
+    const page = state.find(namespace, key);
+    items.locate(page);
+    const length = applyEdits(items.source, items.start, items.length, edits, 0);
+    items.finishEdit(page, length, fields, sequence);
+  }
 }
 
 /** A page's contents, to be read at once. */
@@ -72,19 +117,21 @@ export function pageBuffer(length: number): Uint8Array {
 }
 
 /**
- * A page after these edits, in order.
+ * A page after the edits from index `first` on.
  * @param isOwn whether the given bytes may be overwritten
  */
 export function edited(
   page: Uint8Array,
   edits: readonly PageEdit[],
+  first: number,
   isOwn: boolean,
   allocate: (length: number) => Uint8Array,
 ): Uint8Array {
   let { length } = page;
   let peak = length;
   let isInPlace = isOwn;
-  for (const { removed, added } of edits) {
+  for (let i = first; i < edits.length; i++) {
+    const { removed, added } = edits[i] as PageEdit;
     length += added.length - removed;
     peak = Math.max(peak, length);
     // Callers may hold views of other entries, which must not move.
@@ -92,11 +139,26 @@ export function edited(
   }
   const next = isInPlace ? page : allocate(peak);
   if (!isInPlace) next.set(page);
-  let end = page.length;
-  for (const { at, removed, added } of edits) {
-    if (added.length !== removed) next.copyWithin(at + added.length, at + removed, end);
-    copyBytes(next, at, added);
-    end += added.length - removed;
-  }
+  applyEdits(next, 0, page.length, edits, first);
   return length === peak ? next : next.subarray(0, length);
+}
+
+/** Edits the page at `bytes[start, start + length)`, and returns its new length. */
+function applyEdits(
+  bytes: Uint8Array,
+  start: number,
+  length: number,
+  edits: readonly PageEdit[],
+  first: number,
+): number {
+  let end = start + length;
+  for (let i = first; i < edits.length; i++) {
+    const { at, removed, added } = edits[i] as PageEdit;
+    const tail = start + at + removed;
+    const growth = added.length - removed;
+    if (growth !== 0 && tail < end) bytes.copyWithin(tail + growth, tail, end);
+    copyBytes(bytes, start + at, added);
+    end += growth;
+  }
+  return end - start;
 }

@@ -6,7 +6,7 @@
 // The sequence is the shard's last before the item got its pages, and the index distinguishes the
 // items of one record. Together they give all pages of an item a unique prefix.
 
-import { copyBytes } from "../base/byte-pool.js";
+import { pooledBytes } from "../base/byte-pool.js";
 import { byteTextIn } from "../base/bytes.js";
 import type { Sequence, Slot } from "./ids.js";
 import { tagOf } from "./slot.js";
@@ -42,9 +42,9 @@ export function pagesId(slot: Slot, last: Sequence, at: number): Uint8Array {
   return id;
 }
 
-export function pageKey(id: Uint8Array, page: number): Uint8Array {
-  const key = new Uint8Array(keyBytes);
-  copyBytes(key, 0, id);
+/** @param key an earlier key to overwrite. Default: a pooled one; see base/byte-pool.ts */
+export function pageKey(id: Uint8Array, page: number, key = pooledBytes(keyBytes)): Uint8Array {
+  for (let at = 0; at < idBytes; at++) key[at] = id[at] ?? 0;
   key[idBytes] = page >>> 24;
   key[idBytes + 1] = page >>> 16;
   key[idBytes + 2] = page >>> 8;

@@ -72,6 +72,8 @@ export type StepWait = {
 export type StepPages = {
   /** To be neither changed nor kept; undefined = there is none. */
   get(page: number): Uint8Array | undefined;
+  /** The length of a page that exists. Unlike `get`, it never copies an edited one. */
+  length(page: number): number;
   /** Writes a whole page, which may be new. Its bytes are not to be changed any more. */
   write(page: number, bytes: Uint8Array): void;
   /** Replaces so many bytes of a page from a place on by others. Copies are sent only these. */

@@ -19,6 +19,10 @@ class PagesInMemory implements StepPages {
     return this.pages.get(page);
   }
 
+  length(page: number): number {
+    return this.pages.get(page)?.length ?? Number.NaN;
+  }
+
   write(page: number, bytes: Uint8Array): void {
     this.pages.set(page, bytes);
     this.written += bytes.length;
@@ -27,7 +31,7 @@ class PagesInMemory implements StepPages {
   edit(page: number, at: number, removed: number, added: Uint8Array): void {
     const bytes = this.pages.get(page);
     if (bytes === undefined || at + removed > bytes.length) throw new Error("no such part");
-    this.pages.set(page, edited(bytes.slice(), [{ at, removed, added }], false, pooledBytes));
+    this.pages.set(page, edited(bytes.slice(), [{ at, removed, added }], 0, false, pooledBytes));
     this.written += added.length + 8;
   }
 

@@ -82,6 +82,16 @@ export function decodeExtras(bytes: Uint8Array, at: number): Extras {
   return { epoch, back, tags, kept: { ...kept, pages } };
 }
 
+/** {@link Extras.back} alone, which every read of a modified item needs. */
+export function backIn(bytes: Uint8Array, at: number): number {
+  const reader = new Reader(
+    bytes,
+    at + (tagCountIn(bytes, at) > 0 ? taggedHeadBytes : survivedOffset),
+  );
+  reader.varint();
+  return reader.varint();
+}
+
 export function chargeIn(bytes: Uint8Array, at: number): number {
   const high = (bytes[at + 2]! | (bytes[at + 3]! << 8)) << 16;
   return (bytes[at]! | (bytes[at + 1]! << 8) | high) >>> 0;

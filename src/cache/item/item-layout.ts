@@ -27,6 +27,7 @@ import { plainFootprint } from "../footprint.js";
 import type { Arena } from "../memory/arena.js";
 import { EpochCodes, uncoded } from "./epoch-codes.js";
 import {
+  backIn,
   backMax,
   chargeIn,
   decodeExtras,
@@ -203,12 +204,29 @@ export class ItemLayout implements SharedItems {
     return true;
   }
 
-  /** Whether {@link overwrite} surely finds room for these contents, as for most pages. */
-  hasRoomFor(item: Handle, keyLength: number, fields: ItemContent, version: Sequence): boolean {
-    const content = this.contentOf(keyLength, fields, version);
-    const hasHead = ((this.#word(item, 4) >>> keyShift) & keyMask) === 0;
-    const needsHead = fields.value.length > shortValueMax;
-    return hasHead && needsHead && !this.#isLarge(item) && this.room.suits(item, content);
+  /** Whether a value can be edited in its slot, growing to `peak` bytes and ending at `length`. */
+  isEditable(item: Handle, length: number, peak: number): boolean {
+    if (this.hasExtras(item) || this.#isLarge(item)) return false;
+    this.#locateKey(item);
+    const keyLength = this.length;
+    const head = ((this.#word(item, 4) >>> keyShift) & keyMask) === 0 ? headBytes : 0;
+    const content = this.room.contentOf(keyLength, length, 0);
+    if (content !== head + keyLength + length || !this.room.suits(item, content)) return false;
+    return headerBytes + head + keyLength + peak <= this.#arena.slotBytes(item);
+  }
+
+  /** Completes an edit that {@link isEditable} allowed. Fields and version must need no extras. */
+  finishEdit(item: Handle, length: number, fields: ItemContent, version: Sequence): void {
+    const at = (item & slotMask) << 1;
+    const words = this.#words[item >>> regionShift]!;
+    const word = words[at + 5]!;
+    if (((words[at + 4]! >>> keyShift) & keyMask) === 0) {
+      setValueLength(this.#bytes[item >>> regionShift]!, (at << 2) + headerBytes, length);
+    } else words[at + 5] = (word & ~(shortValueMax << valueShift)) | (length << valueShift);
+    const epoch = this.#codeOf(version);
+    this.#epochs.remove((word >>> epochShift) & epochMask);
+    this.#epochs.add(epoch);
+    this.#writeFields(words, at, fields, version, epoch, false);
   }
 
   /** Frees the memory of an item that is no longer in any list or index. */
@@ -384,7 +402,10 @@ export class ItemLayout implements SharedItems {
 
   stamp(item: Handle): Sequence {
     const back = (this.#word(item, 5) >>> backShift) & backMax;
-    return (this.version(item) - (back === backMax ? this.extras(item).back : back)) as Sequence;
+    const version = this.version(item);
+    if (back < backMax) return (version - back) as Sequence;
+    const at = this.#locateExtras(item);
+    return (version - backIn(this.source, at)) as Sequence;
   }
 
   /** Shard time; 0 = never. */

@@ -19,7 +19,7 @@ import {
   longJob,
   longOutcome,
 } from "../../model/long-steps/messages.js";
-import { pageNumberIn, pagesId } from "../../model/page-key.js";
+import { pagesId } from "../../model/page-key.js";
 import { slotOf } from "../../model/slot.js";
 import type {
   StepItem,
@@ -186,8 +186,8 @@ class DetachedView implements StepItems {
     const entry = this.#entryOf(key);
     if (entry.pages !== undefined || entry.isReplaced || !entry.stored?.hasPages)
       return entry.pages;
-    entry.pages = this.#draftPages((pageKey) =>
-      contentsOf(this.#fetch({ kind: "page", key, page: pageNumberIn(pageKey) })),
+    entry.pages = this.#draftPages(({ number }) =>
+      contentsOf(this.#fetch({ kind: "page", key, page: number })),
     );
     this.#owners.set(entry.pages, key);
     return entry.pages;
@@ -254,13 +254,13 @@ class DetachedView implements StepItems {
   }
 
   #pageWrites(pages: DraftPages): LongWrite["pages"] {
-    const changes = pages.changes().map(({ change }) => change);
+    const changes = pages.changes();
     for (const change of changes) this.#count(sizeOf(change));
     return { of: this.#owners.get(pages), changes };
   }
 
   /** Only the page numbers matter here: the commit determines the id and the footprint. */
-  #draftPages(read: (pageKey: Uint8Array) => Uint8Array | undefined): DraftPages {
+  #draftPages(read: (page: { readonly number: number }) => Uint8Array | undefined): DraftPages {
     const id = pagesId(slotOf(this.key), this.last, 0);
     return new DraftPages({ id, footprint: 0 }, read, pooledBytes);
   }

@@ -1,35 +1,54 @@
 // An atomic operation's view of the pages that store one large collection, including its pending
-// changes (PROTOCOL §18).
+// changes (PROTOCOL §18). Stored pages are never modified here. Edits are only recorded, and a page
+// is copied if it is read again. Hot path: bench:mix.
 
+import { emptyBytes } from "../../base/bytes.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { PageChange, PageEdit, PagesOf } from "../../model/data-record.js";
+import type { Sequence } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import { pageKey } from "../../model/page-key.js";
 import type { StepPages } from "../../model/step.js";
-import { none } from "../eviction/item-access.js";
+import { type Handle, none } from "../eviction/item-access.js";
 import { plainFootprint } from "../footprint.js";
 import type { Namespace } from "../namespace.js";
-import { edited, lastingPage, pageBuffer, viewOf } from "../page-edits.js";
+import type { NewItem } from "../node-memory.js";
+import { edited, fitsInPlace, lastingPage, pageBuffer, pageItem, viewOf } from "../page-edits.js";
 import type { ShardState } from "../shard-state.js";
 
-/** A page that was changed. */
-type Draft = {
-  /** Bytes that its item was charged for it before the step. */
-  readonly charged: number;
-  /** undefined = removed. */
-  bytes: Uint8Array | undefined;
-  /** What was done to the page as it was; undefined = it is written anew. */
-  edits: PageEdit[] | undefined;
+/** A page that the step has used. */
+class Page {
+  readonly number: number;
+  /** The stored page, if this thread has it. Items do not move while a step runs. */
+  handle: Handle = none;
+  /** The contents after the first `applied` edits; undefined = there is no such page. */
+  bytes: Uint8Array | undefined = undefined;
+  /** Whether `bytes` may be overwritten. */
+  isOwn = false;
+  /** The length after all edits. */
+  length = 0;
+  edits: PageEdit[] | undefined = undefined;
+  applied = 0;
   /** Bytes that the edits take in a record. */
-  editBytes: number;
-};
+  editBytes = 0;
+  /** Its change in the record; undefined = it was only read. */
+  change: PageChange["kind"] | undefined = undefined;
+  /** Bytes that its item was charged for it before the step. Set by the first change. */
+  charged = 0;
 
-/** A changed page, and its new contents unless it is removed. */
-export type WrittenPage = { readonly change: PageChange; readonly value: Uint8Array | undefined };
+  constructor(number: number) {
+    this.number = number;
+  }
+}
 
-/** Returns a page by its key, to be neither kept nor changed. */
-type ReadPage = (key: Uint8Array) => Uint8Array | undefined;
+/** Returns a page's stored contents, to be neither kept nor changed. */
+type ReadPage = (page: Pick<Page, "number" | "handle">) => Uint8Array | undefined;
 
+/** How many earlier edits are searched for one that a new edit overwrites. */
+const lookBackMax = 8;
+/** Unapplied edits of a page whose record will not contain them. */
+const pendingMax = 32;
+const lookupKey = pageKey(emptyBytes, 0);
 /** Bytes of an edit besides what it adds. */
 const editHeadBytes = 8;
 
@@ -40,9 +59,9 @@ export function tooManyPages(pagesMax: number): CacheError {
 
 /** The pages of an item as a shard stores them. */
 export function storedPages(state: ShardState, namespace: Namespace, pages: PagesOf): DraftPages {
-  return new DraftPages(pages, (key) => {
-    const page = state.find(namespace, key);
-    return page === none ? undefined : viewOf(state, page);
+  return new DraftPages(pages, (page) => {
+    page.handle = state.find(namespace, pageKey(pages.id, page.number, lookupKey));
+    return page.handle === none ? undefined : viewOf(state, page.handle);
   });
 }
 
@@ -51,9 +70,9 @@ export class DraftPages implements StepPages {
   readonly #footprint: number;
   readonly #read: ReadPage | undefined;
   readonly #allocate: (length: number) => Uint8Array;
-  /** Unchanged pages, as views that are valid during the step. */
-  readonly #seen = new Map<number, Uint8Array>();
-  readonly #drafts = new Map<number, Draft>();
+  readonly #used = new Map<number, Page>();
+  readonly #changed: Page[] = [];
+  #lastUsed: Page | undefined = undefined;
 
   /** @param read undefined = no page is stored yet */
   constructor({ id, footprint }: PagesOf, read: ReadPage | undefined, allocate = pageBuffer) {
@@ -63,86 +82,143 @@ export class DraftPages implements StepPages {
     this.#read = read;
   }
 
-  get(page: number): Uint8Array | undefined {
-    const draft = this.#drafts.get(page);
-    return draft === undefined ? this.#unchanged(page) : draft.bytes;
+  get(number: number): Uint8Array | undefined {
+    return this.#contents(this.#page(number));
   }
 
-  write(page: number, bytes: Uint8Array): void {
-    const draft = this.#draftOf(page);
-    draft.bytes = bytes;
-    draft.edits = undefined;
+  length(number: number): number {
+    return this.#existing(number).length;
   }
 
-  edit(page: number, at: number, removed: number, added: Uint8Array): void {
-    this.patch(page, [{ at, removed, added }]);
+  write(number: number, bytes: Uint8Array): void {
+    this.#replace(number, bytes);
   }
 
-  patch(page: number, edits: readonly PageEdit[]): void {
-    const bytes = this.get(page);
-    if (bytes === undefined)
-      throw new CacheError("INTERNAL", `page ${page} of a collection is missing`);
-    const isFirst = !this.#drafts.has(page);
-    const draft = this.#draftOf(page);
-    draft.bytes = edited(bytes, edits, !isFirst, this.#allocate);
-    if (draft.edits === undefined) return;
-    for (const edit of edits) {
-      draft.edits.push(edit);
-      draft.editBytes += edit.added.length + editHeadBytes;
-    }
-    if (draft.editBytes > draft.bytes.length) draft.edits = undefined;
+  remove(number: number): void {
+    this.#replace(number, undefined);
   }
 
-  remove(page: number): void {
-    const draft = this.#draftOf(page);
-    draft.bytes = undefined;
-    draft.edits = undefined;
+  edit(number: number, at: number, removed: number, added: Uint8Array): void {
+    this.#add(this.#existing(number), { at, removed, added });
+  }
+
+  patch(number: number, edits: readonly PageEdit[]): void {
+    const page = this.#existing(number);
+    for (const edit of edits) this.#add(page, edit);
   }
 
   /** What their item says of them after the step. */
   state(): PagesOf {
     let footprint = this.#footprint;
-    for (const { charged, bytes } of this.#drafts.values()) {
-      footprint += (bytes === undefined ? 0 : this.#chargeOf(bytes)) - charged;
-    }
+    for (const page of this.#changed) footprint += this.#chargeOf(page) - page.charged;
     return { id: this.#id, footprint };
   }
 
-  /** The changes, with the present contents of pages that are not removed. */
-  changes(): WrittenPage[] {
-    const written: WrittenPage[] = [];
-    for (const [page, { charged, bytes: value, edits }] of this.#drafts) {
-      const key = pageKey(this.#id, page);
-      if (value === undefined) {
-        if (charged > 0) written.push({ change: { kind: "remove", key }, value });
-      } else if (edits === undefined) {
+  changes(): PageChange[] {
+    const changes: PageChange[] = [];
+    for (const page of this.#changed) {
+      const { change: kind, edits } = page;
+      const key = pageKey(this.#id, page.number);
+      if (kind === "edit" && edits !== undefined) changes.push({ kind, key, edits });
+      else if (kind === "write") {
         // The record outlives the buffers of edited pages.
-        written.push({ change: { kind: "write", key, value: lastingPage(value) }, value });
-      } else written.push({ change: { kind: "edit", key, edits }, value });
+        changes.push({ kind, key, value: lastingPage(this.#contents(page) ?? emptyBytes) });
+      } else if (page.charged > 0) changes.push({ kind: "remove", key });
     }
-    return written;
+    return changes;
   }
 
-  #unchanged(page: number): Uint8Array | undefined {
-    let bytes = this.#seen.get(page);
-    if (bytes !== undefined) return bytes;
-    bytes = this.#read?.(pageKey(this.#id, page));
-    if (bytes !== undefined) this.#seen.set(page, bytes);
-    return bytes;
+  /** Adds the pages for which the record after `last` needs memory. */
+  addNewItems(state: ShardState, last: Sequence, items: NewItem[]): void {
+    for (const page of this.#changed) {
+      const { change, edits, handle } = page;
+      if (change === "edit" && edits && fitsInPlace(state, handle, edits, last)) continue;
+      const value = this.#contents(page);
+      if (value) items.push({ key: pageKey(this.#id, page.number), item: pageItem(value, last) });
+    }
   }
 
-  #draftOf(page: number): Draft {
-    let draft = this.#drafts.get(page);
-    if (draft !== undefined) return draft;
-    if (this.#drafts.size >= limits.longStepPagesMax) throw tooManyPages(limits.longStepPagesMax);
-    const bytes = this.#unchanged(page);
-    const charged = bytes === undefined ? 0 : this.#chargeOf(bytes);
-    draft = { charged, bytes, edits: bytes === undefined ? undefined : [], editBytes: 0 };
-    this.#drafts.set(page, draft);
-    return draft;
+  #page(number: number): Page {
+    if (this.#lastUsed?.number === number) return this.#lastUsed;
+    let page = this.#used.get(number);
+    if (page === undefined) {
+      page = new Page(number);
+      page.bytes = this.#read?.(page);
+      page.length = page.bytes?.length ?? 0;
+      this.#used.set(number, page);
+    }
+    this.#lastUsed = page;
+    return page;
   }
 
-  #chargeOf(bytes: Uint8Array): number {
-    return plainFootprint(this.#id.length + 4 + bytes.length);
+  #existing(number: number): Page {
+    const page = this.#page(number);
+    if (page.bytes !== undefined) return page;
+    throw new CacheError("INTERNAL", `page ${number} of a collection is missing`);
   }
+
+  #contents(page: Page): Uint8Array | undefined {
+    const { bytes, edits, applied } = page;
+    if (bytes === undefined || edits === undefined || applied === edits.length) return bytes;
+    page.bytes = edited(bytes, edits, applied, page.isOwn, this.#allocate);
+    page.isOwn = true;
+    if (page.change === "write") page.edits = undefined;
+    page.applied = page.edits?.length ?? 0;
+    return page.bytes;
+  }
+
+  #add(page: Page, edit: PageEdit): void {
+    this.#noteChanged(page);
+    const { edits } = page;
+    const earlier = edits === undefined ? -1 : overwrittenBy(edit, edits);
+    if (edits === undefined) page.edits = [edit];
+    else if (earlier < 0) edits.push(edit);
+    else {
+      edits[earlier] = edit;
+      // The edits after it move no bytes, so they can be applied twice.
+      page.applied = Math.min(page.applied, earlier);
+      return;
+    }
+    page.length += edit.added.length - edit.removed;
+    page.editBytes += edit.added.length + editHeadBytes;
+    if (page.editBytes > page.length) page.change = "write";
+    // Each pending edit takes far more memory than a small element.
+    if (page.change === "write" && edits && edits.length > pendingMax) this.#contents(page);
+  }
+
+  #replace(number: number, bytes: Uint8Array | undefined): void {
+    const page = this.#page(number);
+    this.#noteChanged(page);
+    page.change = bytes === undefined ? "remove" : "write";
+    page.bytes = bytes;
+    page.isOwn = true;
+    page.length = bytes?.length ?? 0;
+    page.edits = undefined;
+    page.applied = 0;
+  }
+
+  #noteChanged(page: Page): void {
+    if (page.change !== undefined) return;
+    if (this.#changed.length >= limits.longStepPagesMax)
+      throw tooManyPages(limits.longStepPagesMax);
+    this.#changed.push(page);
+    page.charged = this.#chargeOf(page);
+    page.change = "edit";
+  }
+
+  #chargeOf({ bytes, length }: Page): number {
+    return bytes === undefined ? 0 : plainFootprint(this.#id.length + 4 + length);
+  }
+}
+
+/** The index of a recent edit of exactly the same bytes, such as a row's count; −1 = none. */
+function overwrittenBy({ at, removed, added }: PageEdit, edits: readonly PageEdit[]): number {
+  if (added.length !== removed) return -1;
+  for (let i = edits.length - 1; i >= 0 && i >= edits.length - lookBackMax; i--) {
+    const other = edits[i] as PageEdit;
+    if (other.added.length !== other.removed) break;
+    if (other.at === at && other.removed === removed) return i;
+    if (other.at < at + removed && at < other.at + other.removed) break;
+  }
+  return -1;
 }

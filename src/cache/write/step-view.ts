@@ -22,19 +22,20 @@ import type {
   StepWrite,
 } from "../../model/step.js";
 import { type Handle, none } from "../eviction/item-access.js";
+import type { NewItem } from "../node-memory.js";
 import { keysFrom } from "../walk.js";
 import { type Decision, stillDirty, type Target } from "./decision.js";
 import { checkItemTags, checkKey, checkTtl, checkValue } from "./request-check.js";
 import type { Stored } from "./room.js";
 import { Draft } from "./step-draft.js";
 import { withOwnChanges } from "./step-keys.js";
-import { DraftPages, storedPages, tooManyPages, type WrittenPage } from "./step-pages.js";
+import { DraftPages, storedPages, tooManyPages } from "./step-pages.js";
 import { isSooner } from "./ttl.js";
 
 /** The cluster version that introduced pages. */
 const pagesSince = 3;
 /** Up to this many drafts, comparing keys is faster than a Map. */
-const unindexedMax = 8;
+const unindexedMax = 24;
 
 /** The items of one slot, with the changes that the step has made so far. */
 export class StepView implements StepItems {
@@ -67,6 +68,8 @@ export class StepView implements StepItems {
   #drafts: Draft[] = [];
   #byKey: Map<string, Draft> | undefined;
   #lastUsed: Draft | undefined;
+  /** The key that it was requested by. A command uses the same one several times. */
+  #lastKey: Uint8Array | undefined;
   #bytes = 0;
   #keysMax: number;
   /** How many items were given new pages. */
@@ -256,19 +259,28 @@ export class StepView implements StepItems {
   }
 
   /** The changes of the pages that belong to written items. */
-  pageChanges(): WrittenPage[] {
-    const written: WrittenPage[] = [];
+  pageChanges(): PageChange[] {
+    const written: PageChange[] = [];
     for (const { change, pages } of this.#drafts) {
       if (change !== "set" || pages === undefined) continue;
       for (const one of pages.changes()) {
         written.push(one);
-        this.#count(sizeOf(one.change));
+        this.#count(sizeOf(one));
       }
     }
     // No copy could read a record with more.
     const pagesMax = this.mayDefer ? limits.longStepPagesMax : limits.stepPagesMax;
     if (written.length > pagesMax) throw tooManyPages(pagesMax);
     return written;
+  }
+
+  /** Those of the changed pages that need new memory. */
+  pagesToAllocate(): NewItem[] {
+    const items: NewItem[] = [];
+    for (const { change, pages } of this.#drafts) {
+      if (change === "set") pages?.addNewItems(this.#decision.state, this.last, items);
+    }
+    return items;
   }
 
   /** Tags are in the record too, and a record that fits no message would block every replica. */
@@ -309,18 +321,19 @@ export class StepView implements StepItems {
   }
 
   #draftOf(key: Uint8Array): Draft {
-    if (this.#lastUsed?.key === key) return this.#lastUsed;
+    if (this.#lastKey === key && this.#lastUsed !== undefined) return this.#lastUsed;
     const stored = withAlias(key);
     this.#lastUsed = this.#known(stored) ?? this.#add(stored);
+    this.#lastKey = key;
     return this.#lastUsed;
   }
 
   #known(key: Uint8Array): Draft | undefined {
     const last = this.#lastUsed;
     if (this.isReplay) return last !== undefined && bytesEqual(last.key, key) ? last : undefined;
-    return this.#byKey === undefined
-      ? this.#drafts.find((draft) => bytesEqual(draft.key, key))
-      : this.#byKey.get(byteText(key));
+    if (this.#byKey !== undefined) return this.#byKey.get(byteText(key));
+    for (const draft of this.#drafts) if (bytesEqual(draft.key, key)) return draft;
+    return undefined;
   }
 
   #add(key: Uint8Array): Draft {

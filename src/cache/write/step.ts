@@ -3,13 +3,12 @@
 
 import { CacheError } from "../../model/cache-error.js";
 import { needsVersion } from "../../model/cluster-version.js";
-import type { GroupRecord, PageChange } from "../../model/data-record.js";
+import type { GroupRecord } from "../../model/data-record.js";
 import type { StepRequest } from "../../model/data-request.js";
 import { limits } from "../../model/limits.js";
 import type { Evaluation } from "../../model/shard-store.js";
 import type { StepProgram } from "../../model/step.js";
-import type { NewItem } from "../node-memory.js";
-import { pageItem, reusePageBuffers } from "../page-edits.js";
+import { reusePageBuffers } from "../page-edits.js";
 import { type Decision, done } from "./decision.js";
 import { type RequestRefusal, refuse } from "./request-check.js";
 import { roomFor } from "./room.js";
@@ -71,18 +70,12 @@ function commit(decision: Decision, view: StepView, result: Uint8Array): Evaluat
   // ⚑ empty-step-follows-write-concern
   const isDemanded = changes.length === 0 ? decision.isInsync(false) : needsCopies;
   const insync = isDemanded || view.awaitsReplicas;
-  const { namespace, last } = decision;
-  const pages: PageChange[] = [];
-  const newPages: NewItem[] = [];
-  for (const { change, value } of view.pageChanges()) {
-    pages.push(change);
-    if (value !== undefined) newPages.push({ key: change.key, item: pageItem(value, last) });
-  }
+  const pages = view.pageChanges();
   view.demandRoomForTags(changes);
   const { items, deleted } = view.displaced(changes);
-  const evictions = roomFor(decision, items, newPages, deleted);
+  const evictions = roomFor(decision, items, view.pagesToAllocate(), deleted);
   if ("kind" in evictions) return evictions;
-  const { id } = namespace;
+  const { id } = decision.namespace;
   const kept = dedupe && result.length <= limits.stepResultBytesMax ? result : undefined;
   const group: GroupRecord =
     pages.length === 0

@@ -24,10 +24,11 @@ const notPositive = "ERR value is out of range, must be positive";
 const parts = "read it in parts with LRANGE";
 
 function push(end: End, needsList: boolean): ItemCommand["run"] {
-  return (items, [, key = none, ...added]) => {
+  return (items, words) => {
+    const key = words[1] ?? none;
     const list = items.list(key);
     if (needsList && list.size === 0) return 0;
-    list.push(end, added);
+    list.push(end, words.slice(2));
     items.putList(key, list);
     return list.size;
   };

@@ -9,6 +9,7 @@ import {
   bytesOf,
   CommandError,
   integerOf,
+  shortInteger,
   syntaxError,
   textOf,
   upper,
@@ -31,13 +32,15 @@ function double(value: number): Reply {
 
 /** Members, with their scores if the client wants them. */
 export function entriesReply(members: readonly Scored[], withScores: boolean): Reply {
-  if (!withScores) return members.map(([member]) => bytesOf(member));
-  const entries = members.map(([member, score]) => [bytesOf(member), double(score)] as const);
+  if (!withScores) return members.map((one) => bytesOf(one[0]));
+  const entries = members.map((one) => [bytesOf(one[0]), double(one[1])] as const);
   return { kind: "pairs", entries };
 }
 
 type AddOptions = ReadonlySet<string>;
 const addOptions = ["NX", "XX", "GT", "LT", "CH", "INCR"];
+const noOptions: AddOptions = new Set();
+const onlyIncrement: AddOptions = new Set(["INCR"]);
 
 /** @throws {CommandError} when they exclude each other */
 function checkAddOptions(options: AddOptions, pairs: number): void {
@@ -69,23 +72,31 @@ function nextScore(
 
 /** ZADD. */
 export function addScores(items: Items, words: Args): Reply {
-  const [, key = none] = words;
-  const options = new Set<string>();
+  let options = noOptions;
   let at = 2;
-  while (addOptions.includes(upper(words[at]))) options.add(upper(words[at++]));
+  while (shortInteger(words[at]) === undefined && addOptions.includes(upper(words[at]))) {
+    options = new Set(options).add(upper(words[at++]));
+  }
   const pairs = (words.length - at) / 2;
   if (pairs === 0 || !Number.isInteger(pairs)) throw new CommandError(syntaxError);
-  checkAddOptions(options, pairs);
-  const given: Scored[] = [];
-  for (; at < words.length; at += 2)
-    given.push([textOf(words[at + 1] ?? none), scoreOf(words[at])]);
+  if (options.size > 0) checkAddOptions(options, pairs);
+  return setScores(items, words, at, options);
+}
+
+/** @param first the index of the first score */
+function setScores(items: Items, words: Args, first: number, options: AddOptions): Reply {
+  const key = words[1] ?? none;
+  // A malformed score must fail the command before anything is changed.
+  const given = new Array<number>((words.length - first) / 2);
+  for (let i = 0; i < given.length; i++) given[i] = scoreOf(words[first + 2 * i]);
   const scores = items.scores(key);
   const before = scores.size;
   let updated = 0;
   let last: number | undefined;
-  for (const [member, score] of given) {
+  for (let i = 0; i < given.length; i++) {
+    const member = textOf(words[first + 2 * i + 1] ?? none);
     const present = scores.get(member);
-    last = nextScore(present, score, options);
+    last = nextScore(present, given[i] ?? 0, options);
     if (last === undefined || last === present) continue;
     scores.set(member, last);
     if (present !== undefined) updated++;
@@ -273,11 +284,7 @@ export const sortedSetCommands = itemCommands("sorted-set", {
   zincrby: [
     4,
     "Increments the score of a member.",
-    {
-      writes: true,
-      run: (items, [name = none, key = none, by = none, member = none]) =>
-        addScores(items, [name, key, bytesOf("INCR"), by, member]),
-    },
+    { writes: true, run: (items, words) => setScores(items, words, 2, onlyIncrement) },
   ],
   zrem: [
     -3,

@@ -33,7 +33,10 @@ type TrimOptions = { readonly trim: Trim | undefined; readonly isOnlyForOld: boo
 
 /** Reads the options from `at` on. Returns them, and the index of the first other word. */
 function trimOptions(words: Args, at: number): TrimOptions & { readonly next: number } {
-  let [next, limit, isRough, isOnlyForOld] = [at, -1, false, false];
+  let next = at;
+  let limit = -1;
+  let isRough = false;
+  let isOnlyForOld = false;
   let keeps: Trim["keeps"] | undefined;
   for (; next < words.length; next++) {
     const option = upper(words[next]);

@@ -191,12 +191,12 @@ class Unpacker {
   }
 
   #number(bytes: number): number {
-    return Number(this.#whole(bytes));
+    return bytes === 1 ? (this.#bytes[this.#take(1)] ?? 0) : Number(this.#whole(bytes));
   }
 
   #text(state: LuaState, length: number): void {
     const from = this.#take(length);
-    lua.lua_pushstring(state, this.#bytes.slice(from, from + length));
+    lua.lua_pushstring(state, this.#bytes.subarray(from, from + length));
   }
 
   #list(state: LuaState, length: number, depth: number): void {

@@ -5,7 +5,7 @@ import { createHash } from "node:crypto";
 import { utf8 } from "../../base/bytes.js";
 import { errorReply, isError, type Reply } from "../../resp/reply.js";
 import { doubleText } from "../../resp/reply-writer.js";
-import { type Args, CommandError } from "../types/args.js";
+import { type Args, bytesOf, CommandError } from "../types/args.js";
 import { redisVersion } from "../types/version.js";
 import { bitFunctions } from "./bit-library.js";
 import { type ScriptBudget, ScriptLimitError } from "./budget.js";
@@ -332,7 +332,7 @@ function argumentsOf(state: LuaState): Uint8Array[] | undefined {
   const words: Uint8Array[] = [];
   for (let at = 1; at <= lua.lua_gettop(state); at++) {
     const type = lua.lua_type(state, at);
-    if (type === lua.LUA_TNUMBER) words.push(utf8(doubleText(lua.lua_tonumber(state, at))));
+    if (type === lua.LUA_TNUMBER) words.push(bytesOf(doubleText(lua.lua_tonumber(state, at))));
     else if (type === lua.LUA_TSTRING) {
       const word = lua.lua_tostring(state, at) ?? new Uint8Array(0);
       // Short ones cost less than the call does.

@@ -23,10 +23,12 @@ export function pushTable(state: LuaState, words: Args): void {
   }
 }
 
+const fieldNames = { ok: utf8("ok"), err: utf8("err") };
+
 function pushTagged(state: LuaState, name: "ok" | "err", text: string): void {
   lua.lua_newtable(state);
   lua.lua_pushstring(state, utf8(text));
-  lua.lua_setfield(state, -2, utf8(name));
+  lua.lua_setfield(state, -2, fieldNames[name]);
 }
 
 /** In which version of the protocol a script sees replies: `redis.setresp`. */

@@ -2,7 +2,7 @@
 // clients match on.
 
 import { pooledBytes } from "../../base/byte-pool.js";
-import { byteText } from "../../base/bytes.js";
+import { byteTextIn } from "../../base/bytes.js";
 import { CacheError } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
 
@@ -49,18 +49,28 @@ const shortMax = 48;
 
 /** The bytes as text with one character for each, so that different bytes stay different. */
 export function textOf(word: Uint8Array): string {
-  if (word.length <= shortMax) return byteText(word);
-  return Buffer.from(word.buffer, word.byteOffset, word.length).toString("latin1");
+  return textIn(word, 0, word.length);
+}
+
+/** {@link textOf} of `bytes[start, end)`. */
+export function textIn(bytes: Uint8Array, start: number, end: number): string {
+  if (end - start <= shortMax) return byteTextIn(bytes, start, end);
+  return Buffer.from(bytes.buffer, bytes.byteOffset + start, end - start).toString("latin1");
 }
 
 /** The inverse of {@link textOf}. The result is pooled; see base/byte-pool.ts. */
 export function bytesOf(text: string): Uint8Array {
-  const { length } = text;
-  const bytes = pooledBytes(length);
-  if (length > 4 * shortMax)
-    Buffer.from(bytes.buffer, bytes.byteOffset, length).write(text, "latin1");
-  else for (let i = 0; i < length; i++) bytes[i] = text.charCodeAt(i);
+  const bytes = pooledBytes(text.length);
+  putText(bytes, 0, text);
   return bytes;
+}
+
+/** Writes {@link bytesOf} the text at an offset. */
+export function putText(bytes: Uint8Array, at: number, text: string): void {
+  const { length } = text;
+  if (length > 4 * shortMax)
+    Buffer.from(bytes.buffer, bytes.byteOffset + at, length).write(text, "latin1");
+  else for (let i = 0; i < length; i++) bytes[at + i] = text.charCodeAt(i);
 }
 
 /** The name of an option or command, in capitals. */

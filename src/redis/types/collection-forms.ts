@@ -87,7 +87,7 @@ export const scoresForm: CollectionForm<Scores, SmallScores> = {
   fill(trees, scores) {
     trees.at(0).fill(entriesOf(scores.keys(), (name) => bytesOfScore(scores.get(name) ?? 0)));
     const inOrder = Array.from(scores.from(0, scores.size), ([member, score]) => {
-      return { key: scoreOrder(score, bytesOf(member)), value: emptyBytes };
+      return { key: scoreOrder(score, member), value: emptyBytes };
     });
     trees.at(1).fill(inOrder);
   },

@@ -99,6 +99,8 @@ export class Items {
   /** The number of the present command. */
   #turn = 0;
   #charged: Uint8Array | undefined;
+  /** The trees that were stored last, which the next command of a pipeline need not decode. */
+  #stored: { readonly value: Uint8Array; readonly trees: Trees } | undefined;
   /** Keys by the last command that has read or changed them; undefined = nobody asks for them. */
   readonly #read: Map<string, number> | undefined;
   readonly #changed: Map<string, number> | undefined;
@@ -289,13 +291,17 @@ export class Items {
   /** The trees of a collection in pages, or new ones; see paged/entry-tree.ts. */
   trees(key: Uint8Array, kind: CollectionKind): Trees {
     const value = this.#valueOf(key, kind);
-    const pages = value === undefined ? undefined : this.#items.pages(key);
-    if (value === undefined || pages === undefined) return this.#newTrees();
-    return new Trees(
-      pages,
-      this.work,
-      decoded(() => decodePaged(value)),
-    );
+    return value === undefined ? this.#newTrees() : this.#treesIn(key, value);
+  }
+
+  #treesIn(key: Uint8Array, value: Uint8Array): Trees {
+    const pages = this.#items.pages(key);
+    if (pages === undefined) return this.#newTrees();
+    const stored = this.#stored;
+    // The caller may change them without storing them.
+    this.#stored = undefined;
+    if (stored?.value === value && stored.trees.pages === pages) return stored.trees;
+    return new Trees(pages, this.work, decoded(decodePaged, value));
   }
 
   #newTrees(): Trees {
@@ -309,15 +315,15 @@ export class Items {
     const value = this.#valueOf(key, form.kind);
     if (value === undefined) return form.empty();
     return isPaged(value)
-      ? form.open(this.trees(key, form.kind), this.now)
-      : decoded(() => form.decode(value));
+      ? form.open(this.#treesIn(key, value), this.now)
+      : decoded(form.decode, value);
   }
 
   /** What a stream consists of; undefined = there is none. */
   streamTrees(key: Uint8Array): StreamTrees | undefined {
     const value = this.#valueOf(key, "stream");
     if (value === undefined) return undefined;
-    return isPaged(value) ? this.trees(key, "stream") : decoded(() => decodeStream(value));
+    return isPaged(value) ? this.#treesIn(key, value) : decoded(decodeStream, value);
   }
 
   /** An empty stream stays, since it remembers its last id. */
@@ -389,6 +395,7 @@ export class Items {
     }
     const value = encodePaged(kind, trees.state);
     this.#note(key);
+    this.#stored = { value, trees };
     // ⚑ pages-are-written-with-their-item
     this.#items.set(key, value, { ttl: "keep", tags: [], pages: trees.pages });
   }
@@ -539,9 +546,7 @@ function wholeOf<Whole>(collection: Elements<unknown>): Whole {
 
 /** The shard time at which a key expires; 0 = never. */
 function keyExpiryOf({ value, expiresAt }: StepItem): number {
-  return expiresWithElements(value)
-    ? (decoded(() => decodePaged(value)).keyExpiresAt ?? 0)
-    : expiresAt;
+  return expiresWithElements(value) ? (decoded(decodePaged, value).keyExpiresAt ?? 0) : expiresAt;
 }
 
 /** Redis allows longer times than an item can have. */
@@ -549,9 +554,9 @@ export function boundedTtl(ms: number): number {
   return Math.min(limits.ttlMsMax, Math.max(1, Math.round(ms)));
 }
 
-function decoded<T>(read: () => T): T {
+function decoded<T>(decode: (value: Uint8Array) => T, value: Uint8Array): T {
   try {
-    return read();
+    return decode(value);
   } catch (error) {
     if (error instanceof DecodeError) throw new CommandError(wrongType);
     throw error;

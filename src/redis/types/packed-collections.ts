@@ -2,10 +2,10 @@
 // Most commands use one or two elements, and decoding all of them would cost far more. A command
 // that uses many switches to the decoded form, so its cost stays linear. Hot path: bench:mix.
 
-import { DecodeError, Writer } from "../../base/binary.js";
+import { DecodeError } from "../../base/binary.js";
 import { copyBytes, pooledBytes } from "../../base/byte-pool.js";
-import { byteTextIn, emptyBytes } from "../../base/bytes.js";
-import { bytesOf } from "./args.js";
+import { byteTextIn } from "../../base/bytes.js";
+import { putText } from "./args.js";
 import type {
   Elements,
   Field,
@@ -96,17 +96,25 @@ export class Packed<Whole extends Elements<unknown>> {
     return elements;
   }
 
-  protected splice(start: number, end: number, added: Uint8Array, countChange: number): void {
+  /** Replaces a range by `length` bytes that the caller must fill, and returns their offset. */
+  protected splice(start: number, end: number, length: number, countChange: number): number {
     const { bytes, firstAt } = this;
     this.#count += countChange;
     this.firstAt = headBytes + varintBytes(this.#count);
     const addedAt = start + this.firstAt - firstAt;
-    this.bytes = pooledBytes(addedAt + added.length + bytes.length - end);
-    copyBytes(this.bytes, 0, bytes, 0, headBytes);
-    putVarint(this.bytes, headBytes, this.#count);
-    copyBytes(this.bytes, this.firstAt, bytes, firstAt, start);
-    copyBytes(this.bytes, addedAt, added);
-    copyBytes(this.bytes, addedAt + added.length, bytes, end);
+    const next = pooledBytes(addedAt + length + bytes.length - end);
+    if (addedAt === start && next.length >= bytes.length) {
+      // Copying all of it needs no views.
+      next.set(bytes);
+      if (start + length !== end && end < bytes.length) next.copyWithin(start + length, end);
+    } else {
+      copyBytes(next, 0, bytes, 0, headBytes);
+      copyBytes(next, this.firstAt, bytes, firstAt, start);
+      copyBytes(next, addedAt + length, bytes, end);
+    }
+    putVarint(next, headBytes, this.#count);
+    this.bytes = next;
+    return addedAt;
   }
 }
 
@@ -119,7 +127,7 @@ class PackedNames<Whole extends Named<unknown>> extends Packed<Whole> {
     const whole = this.forSearch();
     if (whole !== undefined) return whole.delete(name);
     const at = this.find(name);
-    if (at >= 0) this.splice(at, this.end, emptyBytes, -1);
+    if (at >= 0) this.splice(at, this.end, 0, -1);
     return at >= 0;
   }
 
@@ -142,12 +150,19 @@ class PackedNames<Whole extends Named<unknown>> extends Packed<Whole> {
     return -1;
   }
 
-  /** Replaces or appends the encoded element with this name. */
-  protected put(name: string, element: Writer): void {
-    const at = this.find(name);
+  /**
+   * Replaces or appends the element with this name, and returns its offset. The caller must fill so
+   * many bytes before the name, and after it from `nameEnd` on.
+   */
+  protected put(name: string, before: number, after: number): number {
+    const old = this.find(name);
     const { length } = this.bytes;
-    if (at >= 0) this.splice(at, this.end, element.finishPooled(), 0);
-    else this.splice(length, length, element.finishPooled(), 1);
+    const size = before + varintBytes(name.length) + name.length + after;
+    const at =
+      old >= 0 ? this.splice(old, this.end, size, 0) : this.splice(length, length, size, 1);
+    putText(this.bytes, putVarint(this.bytes, at + before, name.length), name);
+    this.nameEnd = at + size - after;
+    return at;
   }
 }
 
@@ -167,7 +182,10 @@ export class PackedHash extends PackedNames<SmallHash> implements Hash {
   set(field: string, value: Uint8Array): void {
     const whole = this.forSearch();
     if (whole !== undefined) whole.set(field, value);
-    else this.put(field, new Writer().bytes(bytesOf(field)).bytes(value));
+    else {
+      this.put(field, 0, varintBytes(value.length) + value.length);
+      copyBytes(this.bytes, putVarint(this.bytes, this.nameEnd, value.length), value);
+    }
   }
 
   update(field: string, value: Uint8Array): void {
@@ -209,7 +227,7 @@ export class PackedMembers extends PackedNames<SmallMembers> implements Members 
   add(member: string): void {
     const whole = this.forSearch();
     if (whole !== undefined) whole.add(member);
-    else this.put(member, new Writer().bytes(bytesOf(member)));
+    else this.put(member, 0, 0);
   }
 
   from(index: number, count: number): Iterable<string> {
@@ -236,7 +254,11 @@ export class PackedScores extends PackedNames<SmallScores> implements Scores {
   set(member: string, value: number): void {
     const whole = this.forSearch();
     if (whole !== undefined) whole.set(member, value);
-    else this.put(member, new Writer().f64(value).bytes(bytesOf(member)));
+    else {
+      const at = this.put(member, scoreBytes, 0);
+      scoreView.setFloat64(0, value, true);
+      for (let i = 0; i < scoreBytes; i++) this.bytes[at + i] = scoreView.getUint8(i);
+    }
   }
 
   below(bound: number, isOver: boolean): number {
@@ -253,7 +275,7 @@ export class PackedScores extends PackedNames<SmallScores> implements Scores {
   from(index: number, count: number): Iterable<Scored> {
     const whole = this.forSearch();
     if (whole !== undefined) return whole.from(index, count);
-    return this.#ranked(index, count).map(({ at, score }) => [this.#nameAt(at), score]);
+    return this.#ranked(index, count).map((at) => [this.#nameAt(at), this.#scoreAt(at)]);
   }
 
   rankOf(member: string): number {
@@ -270,8 +292,12 @@ export class PackedScores extends PackedNames<SmallScores> implements Scores {
     else for (const [member] of this.from(index, count)) this.delete(member);
   }
 
-  #ranked(index: number, count: number): { readonly at: number; readonly score: number }[] {
+  /** The offsets of the members with these ranks. */
+  #ranked(index: number, count: number): number[] {
     if (count === 0) return [];
+    if (count === 1 && this.size > 0 && (index === 0 || index === this.size - 1)) {
+      return [this.#outermost(index === 0 ? -1 : 1)];
+    }
     const all: { at: number; score: number }[] = [];
     // Scores are often timestamps, which are added in order.
     let isSorted = true;
@@ -283,7 +309,20 @@ export class PackedScores extends PackedNames<SmallScores> implements Scores {
       all.push({ at, score });
     }
     if (!isSorted) all.sort((a, b) => a.score - b.score || this.#compareNames(a.at, b.at));
-    return all.slice(index, index + count);
+    return all.slice(index, index + count).map(({ at }) => at);
+  }
+
+  /** The offset of the first (−1) or last (1) member, which is all that queues ask for. */
+  #outermost(sign: number): number {
+    let best = this.firstAt;
+    let bestScore = this.#scoreAt(best);
+    for (let at = this.visit(best); at < this.bytes.length; at = this.visit(at)) {
+      const score = this.#scoreAt(at);
+      if (sign * (score - bestScore || this.#compareNames(at, best)) <= 0) continue;
+      best = at;
+      bestScore = score;
+    }
+    return best;
   }
 
   #compareNames(first: number, second: number): number {

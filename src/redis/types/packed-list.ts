@@ -1,10 +1,11 @@
 // A small list, read and changed in its stored encoding; see packed-collections.ts.
 // Hot path: bench:mix.
 
-import { Writer } from "../../base/binary.js";
+import { copyBytes } from "../../base/byte-pool.js";
 import type { End, List } from "./collection-access.js";
 import { decodeList } from "./collections.js";
 import { Packed } from "./packed-collections.js";
+import { stringsBytes } from "./paged/page-text.js";
 import type { SmallList } from "./small-collections.js";
 
 const layout = { hasScore: false, hasValue: false, decode: decodeList };
@@ -59,9 +60,9 @@ export class PackedList extends Packed<SmallList> implements List {
 
   #replace(index: number, removed: number, added: readonly Uint8Array[]): void {
     const start = this.#skip(this.firstAt, index);
-    const writer = new Writer();
-    for (const one of added) writer.bytes(one);
-    this.splice(start, this.#skip(start, removed), writer.finishPooled(), added.length - removed);
+    const bytes = stringsBytes(added);
+    const at = this.splice(start, this.#skip(start, removed), bytes.length, added.length - removed);
+    copyBytes(this.bytes, at, bytes);
   }
 
   #skip(from: number, elements: number): number {

@@ -57,7 +57,7 @@ export class ExpiringHash extends PagedHash {
     const spot = this.#byField.seek(bytesOf(field));
     if (!spot.isFound) return undefined;
     const { value } = this.#byField.at(spot);
-    return { at: scoreIn(value), wall: scoreIn(value.subarray(scoreOrderBytes)) };
+    return { at: scoreIn(value), wall: scoreIn(value, false, scoreOrderBytes) };
   }
 
   /** Changes the deadline of a field that is there; undefined = it has none from now on. */
@@ -65,7 +65,7 @@ export class ExpiringHash extends PagedHash {
     const key = bytesOf(field);
     const spot = this.#byField.seek(key);
     if (spot.isFound) {
-      const before = scoreOrder(scoreIn(this.#byField.at(spot).value), key);
+      const before = scoreOrder(scoreIn(this.#byField.at(spot).value), field);
       this.#byDeadline.removeFrom(this.#byDeadline.seek(before), 1);
     }
     if (deadline === undefined) {
@@ -75,7 +75,7 @@ export class ExpiringHash extends PagedHash {
     const value = Buffer.concat([bytesOfScore(deadline.at), bytesOfScore(deadline.wall)]);
     if (spot.isFound) this.#byField.replace(spot, value);
     else this.#byField.insert(spot, key, value);
-    const order = scoreOrder(deadline.at, key);
+    const order = scoreOrder(deadline.at, field);
     this.#byDeadline.insert(this.#byDeadline.seek(order), order, emptyBytes);
     this.#deadlinesAdded++;
   }
@@ -136,7 +136,7 @@ export class ExpiringHash extends PagedHash {
   }
 
   #dueCount(): number {
-    return this.#byDeadline.seek(scoreOrder(Math.floor(this.#now) + 1, emptyBytes)).index;
+    return this.#byDeadline.seek(scoreOrder(Math.floor(this.#now) + 1, "")).index;
   }
 
   #deadlineAt(index: number): number | undefined {

@@ -48,7 +48,7 @@ export function putVarint(bytes: Uint8Array, at: number, value: number): number 
 
 export function u32At(bytes: Uint8Array, at: number): number {
   const low = (bytes[at] ?? 0) | ((bytes[at + 1] ?? 0) << 8) | ((bytes[at + 2] ?? 0) << 16);
-  return low + (bytes[at + 3] ?? 0) * 0x100_0000;
+  return (low | ((bytes[at + 3] ?? 0) << 24)) >>> 0;
 }
 
 export function u32(value: number): Uint8Array {
@@ -66,9 +66,23 @@ export function entryBytes(key: Uint8Array, value: Uint8Array): Uint8Array {
   return bytes;
 }
 
+/** Strings, each after its length. */
+export function stringsBytes(strings: readonly Uint8Array[]): Uint8Array {
+  let size = 0;
+  for (const { length } of strings) size += varintBytes(length) + length;
+  const bytes = pooledBytes(size);
+  let at = 0;
+  for (const one of strings) {
+    at = putVarint(bytes, at, one.length);
+    copyBytes(bytes, at, one);
+    at += one.length;
+  }
+  return bytes;
+}
+
 export function rowBytes({ page, entries, key }: Row): Uint8Array {
   const start = rowHead + varintBytes(key.length);
-  const bytes = new Uint8Array(start + key.length);
+  const bytes = pooledBytes(start + key.length);
   bytes.set(u32(page));
   bytes.set(u32(entries), 4);
   putVarint(bytes, rowHead, key.length);
@@ -100,45 +114,61 @@ export function rowKey(bytes: Uint8Array, at: number): Uint8Array {
   return bytes.slice(read.next, read.next + length);
 }
 
-/** A position in a page, and the number of entries before it. */
-type Found = { readonly at: number; readonly before: number };
+/** The number of entries before the result of the last {@link findRow} or {@link findEntry}. */
+export const found = { before: 0 };
 
 /**
  * Pages have no offset table, so a search must walk them. Skipping is much cheaper than comparing:
- * it compares every twelfth key, and then each one of the last stretch.
+ * it notes the offsets of a stretch, compares the key after it, and bisects the last stretch.
  */
-const longStride = 12;
+const stretch = 32;
+const offsets = new Int32Array(stretch + 1);
+const counts = new Uint32Array(stretch);
 
-/** The last row whose key is not above `key`. */
-export function findRow(bytes: Uint8Array, key: Uint8Array): Found {
-  let at = 0;
+/** The offset of the last row whose key is not above `key`. */
+export function findRow(bytes: Uint8Array, key: Uint8Array): number {
+  const end = bytes.length | 0;
+  let next = 0;
   let before = 0;
-  for (let stride = longStride; ; ) {
-    let next = at;
-    let entries = before;
-    for (let i = 0; i < stride && next < bytes.length; i++, next = rowEnd(bytes, next)) {
-      entries += u32At(bytes, next + 4);
+  let high: number;
+  do {
+    for (high = 0; high < stretch && next < end; high++, next = rowEnd(bytes, next) | 0) {
+      offsets[high] = next;
+      counts[high] = before;
+      before = (before + u32At(bytes, next + 4)) | 0;
     }
-    if (next < bytes.length && compareRow(bytes, next, key) <= 0) {
-      at = next;
-      before = entries;
-    } else if (stride === 1) return { at, before };
-    else stride = 1;
+  } while (next < end && compareRow(bytes, next, key) <= 0);
+  let low = 0;
+  while (high - low > 1) {
+    const middle = (low + high) >> 1;
+    if (compareRow(bytes, offsets[middle] ?? 0, key) <= 0) low = middle;
+    else high = middle;
   }
+  found.before = counts[low] ?? 0;
+  return offsets[low] ?? 0;
 }
 
-/** The first entry whose key is not below `key`, or the end of the page. */
-export function findEntry(bytes: Uint8Array, key: Uint8Array): Found {
-  let at = 0;
-  let before = 0;
-  for (; ; before += longStride) {
-    let next = at;
-    for (let i = 0; i < longStride && next < bytes.length; i++) next = entryEnd(bytes, next);
-    if (next >= bytes.length || compareEntry(bytes, next, key) >= 0) break;
-    at = next;
+/** The offset of the first entry whose key is not below `key`, or the end of the page. */
+export function findEntry(bytes: Uint8Array, key: Uint8Array): number {
+  const end = bytes.length | 0;
+  let next = 0;
+  let before = -stretch;
+  let high: number;
+  do {
+    before += stretch;
+    for (high = 0; high < stretch && next < end; high++, next = entryEnd(bytes, next) | 0) {
+      offsets[high] = next;
+    }
+  } while (next < end && compareEntry(bytes, next, key) < 0);
+  offsets[high] = next;
+  let low = 0;
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if (compareEntry(bytes, offsets[middle] ?? 0, key) < 0) low = middle + 1;
+    else high = middle;
   }
-  for (; at < bytes.length && compareEntry(bytes, at, key) < 0; before++) at = entryEnd(bytes, at);
-  return { at, before };
+  found.before = before + low;
+  return offsets[low] ?? 0;
 }
 
 function compareRow(bytes: Uint8Array, at: number, key: Uint8Array): number {
@@ -155,7 +185,7 @@ export function compareEntry(bytes: Uint8Array, at: number, key: Uint8Array): nu
 
 /** Compares the bytes [start, end) with a key: below 0 = they are lower. */
 function compareAt(bytes: Uint8Array, start: number, end: number, key: Uint8Array): number {
-  const length = Math.min(end - start, key.length);
+  const length = Math.min(end - start, key.length | 0);
   for (let i = 0; i < length; i++) {
     const difference = (bytes[start + i] ?? 0) - (key[i] ?? 0);
     if (difference !== 0) return difference;

@@ -1,5 +1,5 @@
 // A counted B+ tree over pages: each internal row stores the number of entries below it, so lookup
-// by index is as fast as by key. See entry-tree.ts for its use.
+// by index is as fast as by key. See entry-tree.ts for its use. Hot path: bench:mix.
 
 import { pooledCopy } from "../../../base/byte-pool.js";
 import { concatBytes, emptyBytes } from "../../../base/bytes.js";
@@ -12,6 +12,7 @@ import {
   entryEnd,
   findEntry,
   findRow,
+  found,
   keyBetween,
   type Row,
   read,
@@ -45,28 +46,37 @@ export type TreeState = {
 /** What a tree asks of its collection. */
 export type TreeHost = {
   /** A number that no page of the item has had. */
-  readonly newPage: () => number;
+  newPage(): number;
   /** Hears the bytes of each entry before it is handed out. */
-  readonly onRead: (bytes: number) => void;
+  onRead(bytes: number): void;
 };
 
-/** A page on the way to an entry, and where the row or the entry is in it. */
-type Turn = { readonly page: number; readonly at: number };
+/** An offset in a page, and the row that points to that page; undefined = it is the root. */
+type Position = {
+  readonly page: number;
+  readonly at: number;
+  readonly parent: Parent | undefined;
+};
+/** A row with its count, so that an update need not read the page again. */
+type Parent = Position & { readonly entries: number };
 
-/** With the way from the top page to the leaf. */
-export type PathSpot = Spot & { readonly path: readonly Turn[] };
+/** With the path from the leaf to the root. */
+export type PathSpot = Spot & Position;
+
+/** Decodes an entry from its page. The key ends where the value begins. */
+type Decode<E> = (page: Uint8Array, keyAt: number, valueAt: number, end: number) => E;
+
+const inEmptyTree: PathSpot = { index: 0, isFound: false, page: 0, at: 0, parent: undefined };
 
 export class PageTree implements EntryTree<PathSpot> {
   readonly state: TreeState;
   readonly #pages: StepPages;
-  readonly #newPage: () => number;
-  readonly #onRead: (bytes: number) => void;
+  readonly #host: TreeHost;
 
-  constructor(pages: StepPages, state: TreeState, { newPage, onRead }: TreeHost) {
+  constructor(pages: StepPages, state: TreeState, host: TreeHost) {
     this.#pages = pages;
     this.state = state;
-    this.#newPage = newPage;
-    this.#onRead = onRead;
+    this.#host = host;
   }
 
   get size(): number {
@@ -74,112 +84,122 @@ export class PageTree implements EntryTree<PathSpot> {
   }
 
   seek(key: Uint8Array): PathSpot {
-    const path: Turn[] = [];
+    let parent: Parent | undefined;
     let page = this.state.root;
-    if (this.size === 0) return { index: 0, isFound: false, path };
+    if (this.size === 0) return inEmptyTree;
     let index = 0;
     for (let level = this.state.height; level > 0; level--) {
       const bytes = this.#bytes(page);
-      const { at, before } = findRow(bytes, key);
-      index += before;
-      path.push({ page, at });
+      const at = findRow(bytes, key);
+      index += found.before;
+      parent = { page, at, parent, entries: u32At(bytes, at + 4) };
       page = u32At(bytes, at);
     }
     const bytes = this.#bytes(page);
-    const { at, before } = findEntry(bytes, key);
-    path.push({ page, at });
+    const at = findEntry(bytes, key);
     const isFound = at < bytes.length && compareEntry(bytes, at, key) === 0;
-    return { index: index + before, isFound, path };
+    return { index: index + found.before, isFound, page, at, parent };
   }
 
   seekIndex(index: number): PathSpot {
-    const path: Turn[] = [];
+    let parent: Parent | undefined;
     const { root, size, height } = this.state;
-    if (size === 0) return { index: 0, isFound: false, path };
+    if (size === 0) return inEmptyTree;
     let page = root;
-    let rest = Math.min(index, size);
+    const isFound = index < size;
+    let rest = index;
     for (let level = height; level > 0; level--) {
       const bytes = this.#bytes(page);
       let at = 0;
-      for (;;) {
-        const entries = u32At(bytes, at + 4);
-        const next = rest < entries ? bytes.length : rowEnd(bytes, at);
-        if (next >= bytes.length) break;
-        rest -= entries;
+      const end = bytes.length | 0;
+      for (let next = rowEnd(bytes, 0); next < end; next = rowEnd(bytes, next) | 0) {
+        if (isFound) {
+          const entries = u32At(bytes, at + 4);
+          if (rest < entries) break;
+          rest -= entries;
+        }
         at = next;
       }
-      path.push({ page, at });
+      parent = { page, at, parent, entries: u32At(bytes, at + 4) };
       page = u32At(bytes, at);
     }
-    const bytes = this.#bytes(page);
-    let at = index < size ? 0 : bytes.length;
-    for (; rest > 0 && at < bytes.length; rest--) at = entryEnd(bytes, at);
-    path.push({ page, at });
-    return { index: Math.min(index, size), isFound: index < size, path };
+    // Adding at either end does not read the leaf, which would copy it after each edit.
+    let at = isFound ? 0 : this.#pages.length(page);
+    if (isFound && rest > 0) {
+      const bytes = this.#bytes(page);
+      for (; rest > 0 && at < bytes.length; rest--) at = entryEnd(bytes, at);
+    }
+    return { index: Math.min(index, size), isFound, page, at, parent };
   }
 
   end(): PathSpot {
     return this.seekIndex(this.size);
   }
 
-  at({ path }: PathSpot): Entry {
-    const { page, at } = leafOf(path);
-    return this.#handedOut(this.#bytes(page), at);
+  at(spot: PathSpot): Entry {
+    return this.decodeAt(spot, entryIn);
   }
 
-  #handedOut(bytes: Uint8Array, at: number): Entry {
-    const entry = entryAt(bytes, at);
-    this.#onRead(read.next - at);
-    return entry;
+  /** Like {@link at}, without creating views. */
+  decodeAt<E>({ page, at }: PathSpot, decode: Decode<E>): E {
+    return this.#decode(this.#bytes(page), at, decode);
   }
 
-  insert({ path, index }: PathSpot, key: Uint8Array, value: Uint8Array): void {
+  #decode<E>(bytes: Uint8Array, at: number, decode: Decode<E>): E {
+    const keyLength = varintAt(bytes, at);
+    const valueLength = varintAt(bytes, read.next);
+    const keyAt = read.next;
+    const end = keyAt + keyLength + valueLength;
+    this.#host.onRead(end - at);
+    return decode(bytes, keyAt, keyAt + keyLength, end);
+  }
+
+  insert(spot: PathSpot, key: Uint8Array, value: Uint8Array): void {
     const { state } = this;
     const entry = entryBytes(key, value);
     if (state.size === 0) {
-      state.root = this.#newPage();
+      state.root = this.#host.newPage();
       state.height = 0;
       this.#pages.write(state.root, entry);
-      state.size = 1;
-      return;
-    }
-    const { page, at } = leafOf(path);
+    } else if (this.#pages.length(spot.page) + entry.length <= pageMax) {
+      this.#pages.edit(spot.page, spot.at, 0, entry);
+      this.#count(spot.parent, 1);
+    } else this.#split(spot, entry);
+    state.size++;
+  }
+
+  /** Inserts an entry into a full leaf. */
+  #split({ page, at, parent, index }: PathSpot, entry: Uint8Array): void {
     const bytes = this.#bytes(page);
-    if (bytes.length + entry.length <= pageMax) {
-      this.#pages.edit(page, at, 0, entry);
-      this.#count(path.slice(0, -1), 1);
-      state.size++;
-      return;
-    }
-    const isLast = index === state.size;
+    const isLast = index === this.size;
     const cut = isLast ? bytes.length : index === 0 ? 0 : middleOf(bytes, at, entry.length);
     // What is added at an end gets a page of its own, so that the others stay full.
     const isRight = cut === bytes.length || at > cut;
-    const right = bytes.slice(cut);
+    const right = pooledCopy(bytes, cut);
     const other = isRight ? spliced(right, at - cut, entry) : right;
-    this.#pages.edit(page, cut, bytes.length - cut, emptyBytes);
+    if (cut < bytes.length) this.#pages.edit(page, cut, bytes.length - cut, emptyBytes);
     if (!isRight) this.#pages.edit(page, at, 0, entry);
-    const added = this.#newPage();
+    const added = this.#host.newPage();
     this.#pages.write(added, other);
     const left = this.#bytes(page);
     const row = {
       page: added,
       entries: entriesIn(other),
-      key: keyBetween(lastKey(left), entryAt(other, 0).key),
+      key: keyBetween(lastKey(left), entryKey(other, 0)),
     };
-    state.size++;
-    this.#addRow(path.slice(0, -1), { page, entries: entriesIn(left) }, row);
+    this.#addRow(parent, { page, entries: entriesIn(left) }, row);
   }
 
   replace(spot: PathSpot, value: Uint8Array): void {
-    const { page, at } = leafOf(spot.path);
+    const { page, at } = spot;
     const bytes = this.#bytes(page);
-    const { key, value: old } = entryAt(bytes, at);
     const end = entryEnd(bytes, at);
-    if (old.length === value.length) {
-      this.#pages.edit(page, end - old.length, old.length, pooledCopy(value));
+    varintAt(bytes, at);
+    if (varintAt(bytes, read.next) === value.length) {
+      this.#pages.edit(page, end - value.length, value.length, pooledCopy(value));
       return;
     }
+    const key = entryKey(bytes, at);
     const entry = entryBytes(key, value);
     const length = bytes.length - (end - at) + entry.length;
     if (length <= pageMax || length < bytes.length || length === entry.length) {
@@ -198,38 +218,44 @@ export class PageTree implements EntryTree<PathSpot> {
   }
 
   /** Removes up to `count` entries of one page, and returns how many. */
-  removeFrom({ path }: PathSpot, count: number): number {
-    const { state } = this;
-    const { page, at } = leafOf(path);
+  removeFrom(spot: PathSpot, count: number): number {
+    const { page, at, parent } = spot;
     const bytes = this.#bytes(page);
-    let [end, gone] = [at, 0];
+    let end = at;
+    let gone = 0;
     for (; end < bytes.length && gone < count; gone++) end = entryEnd(bytes, end);
-    state.size -= gone;
-    if (end - at === bytes.length) this.#drop(path, gone);
+    this.state.size -= gone;
+    if (end - at === bytes.length) this.#drop(spot, gone);
     else {
       this.#pages.edit(page, at, end - at, emptyBytes);
-      this.#count(path.slice(0, -1), -gone);
-      if (bytes.length - (end - at) < smallPage) this.#join(path);
+      this.#count(parent, -gone);
+      if (parent === undefined || bytes.length - (end - at) >= smallPage) return gone;
+      this.#join(parent);
     }
     this.#lower();
     return gone;
   }
 
-  *entries(index: number, count: number, isReverse = false): Generator<Entry> {
+  entries(index: number, count: number, isReverse = false): Generator<Entry> {
+    return this.decodeFrom(index, count, entryIn, isReverse);
+  }
+
+  /** Like {@link entries}, without creating views. */
+  *decodeFrom<E>(index: number, count: number, decode: Decode<E>, isReverse = false): Generator<E> {
     let left = count;
     let next = index;
     while (left > 0 && next >= 0 && next < this.size) {
-      const { page, at } = leafOf(this.seekIndex(next).path);
+      const { page, at } = this.seekIndex(next);
       const bytes = this.#bytes(page);
       if (isReverse) {
         const starts: number[] = [];
         for (let start = 0; start <= at; start = entryEnd(bytes, start)) starts.push(start);
         for (; left > 0 && starts.length > 0; left--, next--)
-          yield this.#handedOut(bytes, starts.pop() ?? 0);
+          yield this.#decode(bytes, starts.pop() ?? 0, decode);
       } else {
         for (let start = at; left > 0 && start < bytes.length; left--, next++) {
-          const entry = this.#handedOut(bytes, start);
-          start = read.next;
+          const entry = this.#decode(bytes, start, decode);
+          start = entryEnd(bytes, start);
           yield entry;
         }
       }
@@ -242,10 +268,10 @@ export class PageTree implements EntryTree<PathSpot> {
     let rows: Row[] = [];
     let [parts, bytes, before]: [Uint8Array[], number, Uint8Array] = [[], 0, emptyBytes];
     const flush = (): void => {
-      const page = this.#newPage();
+      const page = this.#host.newPage();
       const text = concatBytes(parts);
       this.#pages.write(page, text);
-      const key = rows.length === 0 ? emptyBytes : keyBetween(before, entryAt(text, 0).key);
+      const key = rows.length === 0 ? emptyBytes : keyBetween(before, entryKey(text, 0));
       rows.push({ page, entries: parts.length, key });
       before = lastKey(text);
       state.size += parts.length;
@@ -264,7 +290,7 @@ export class PageTree implements EntryTree<PathSpot> {
 
   /** The page with the entry at an index, and how many entries it has from there on. */
   leafAt(index: number): { readonly page: number; readonly rest: number } {
-    const { page, at } = leafOf(this.seekIndex(index).path);
+    const { page, at } = this.seekIndex(index);
     return { page, rest: entriesIn(this.#bytes(page).subarray(at)) };
   }
 
@@ -272,8 +298,8 @@ export class PageTree implements EntryTree<PathSpot> {
   indexOf(page: number): number | undefined {
     const bytes = this.#pages.get(page);
     if (bytes === undefined || bytes.length === 0 || this.size === 0) return undefined;
-    const spot = this.seek(entryAt(bytes, 0).key);
-    return spot.isFound && leafOf(spot.path).page === page ? spot.index : undefined;
+    const spot = this.seek(entryKey(bytes, 0));
+    return spot.isFound && spot.page === page ? spot.index : undefined;
   }
 
   /** Pages with these rows. */
@@ -286,7 +312,7 @@ export class PageTree implements EntryTree<PathSpot> {
       emptyBytes,
     ];
     const flush = (): void => {
-      const page = this.#newPage();
+      const page = this.#host.newPage();
       this.#pages.write(page, concatBytes(parts));
       gathered.push({ page, entries, key });
       [parts, bytes, entries] = [[], 0, 0];
@@ -310,33 +336,30 @@ export class PageTree implements EntryTree<PathSpot> {
   }
 
   /** Adds to the counts of the rows on the way. */
-  #count(path: readonly Turn[], change: number): void {
-    for (const { page, at } of path) {
-      const entries = u32At(this.#bytes(page), at + 4);
-      this.#pages.edit(page, at + 4, 4, u32(entries + change));
+  #count(parent: Parent | undefined, change: number): void {
+    for (let row = parent; row !== undefined; row = row.parent) {
+      this.#pages.edit(row.page, row.at + 4, 4, u32(row.entries + change));
     }
   }
 
   /** A page was cut in two, after one entry was added: tells the pages above. */
-  #addRow(path: readonly Turn[], left: Omit<Row, "key">, right: Row): void {
-    const turn = path.at(-1);
-    if (turn === undefined) {
+  #addRow(parent: Parent | undefined, left: Omit<Row, "key">, right: Row): void {
+    if (parent === undefined) {
       const { state } = this;
-      state.root = this.#newPage();
+      state.root = this.#host.newPage();
       state.height++;
       const rows = [rowBytes({ ...left, key: emptyBytes }), rowBytes(right)];
       this.#pages.write(state.root, concatBytes(rows));
       return;
     }
-    const { page, at } = turn;
-    const above = path.slice(0, -1);
+    const { page, at, parent: above } = parent;
     const next = rowEnd(this.#bytes(page), at);
     this.#pages.edit(page, at + 4, 4, u32(left.entries));
     this.#pages.edit(page, next, 0, rowBytes(right));
-    const bytes = this.#bytes(page);
+    const bytes = this.#pages.length(page) > pageMax ? this.#bytes(page) : emptyBytes;
     const starts: number[] = [];
     for (let start = 0; start < bytes.length; start = rowEnd(bytes, start)) starts.push(start);
-    if (bytes.length <= pageMax || starts.length < 2 * rowsMin) {
+    if (starts.length < 2 * rowsMin) {
       this.#count(above, 1);
       return;
     }
@@ -345,53 +368,48 @@ export class PageTree implements EntryTree<PathSpot> {
     const cut = isAppend ? next : (starts[starts.length >> 1] ?? next);
     const other = bytes.slice(cut);
     const key = rowKey(other, 0);
-    const added = this.#newPage();
+    const added = this.#host.newPage();
     this.#pages.edit(page, cut, bytes.length - cut, emptyBytes);
     this.#pages.write(added, other);
     const entries = entriesBelow(this.#bytes(page));
     this.#addRow(above, { page, entries }, { page: added, entries: entriesBelow(other), key });
   }
 
-  /** Removes the last page of the way, which had so many entries, and those above it if empty. */
-  #drop(path: readonly Turn[], gone: number): void {
-    this.#pages.remove(leafOf(path).page);
-    const above = path.slice(0, -1);
-    const turn = above.at(-1);
-    if (turn === undefined) return;
-    const bytes = this.#bytes(turn.page);
-    const end = rowEnd(bytes, turn.at);
-    if (end - turn.at === bytes.length) {
-      this.#drop(above, gone);
+  /** Removes a page that had `gone` entries, and those above it that become empty. */
+  #drop({ page, parent }: Position, gone: number): void {
+    this.#pages.remove(page);
+    if (parent === undefined) return;
+    const bytes = this.#bytes(parent.page);
+    const end = rowEnd(bytes, parent.at);
+    if (end - parent.at === bytes.length) {
+      this.#drop(parent, gone);
       return;
     }
-    this.#pages.edit(turn.page, turn.at, end - turn.at, emptyBytes);
-    this.#count(above.slice(0, -1), -gone);
+    this.#pages.edit(parent.page, parent.at, end - parent.at, emptyBytes);
+    this.#count(parent.parent, -gone);
   }
 
   /**
    * Joins a small leaf with the one behind it, or else before it, if they fit into one page. The
    * later one keeps its number: a scan that removes what it has seen is about to ask for it.
    */
-  #join(path: readonly Turn[]): void {
-    const turn = path.at(-2);
-    if (turn === undefined) return;
-    const rows = this.#bytes(turn.page);
-    let first = turn.at;
+  #join(parent: Position): void {
+    const rows = this.#bytes(parent.page);
+    let first = parent.at;
     if (rowEnd(rows, first) >= rows.length) {
       first = 0;
-      while (first < turn.at && rowEnd(rows, first) < turn.at) first = rowEnd(rows, first);
+      while (first < parent.at && rowEnd(rows, first) < parent.at) first = rowEnd(rows, first);
     }
     const second = rowEnd(rows, first);
     if (second >= rows.length) return;
     const [left, right] = [u32At(rows, first), u32At(rows, second)];
-    const start = this.#bytes(left);
-    if (start.length + this.#bytes(right).length > joinedMax) return;
+    if (this.#pages.length(left) + this.#pages.length(right) > joinedMax) return;
     const entries = u32At(rows, first + 4) + u32At(rows, second + 4);
     const end = rowEnd(rows, second);
-    this.#pages.edit(right, 0, 0, start.slice());
+    this.#pages.edit(right, 0, 0, pooledCopy(this.#bytes(left)));
     this.#pages.remove(left);
-    this.#pages.edit(turn.page, second, end - second, emptyBytes);
-    this.#pages.edit(turn.page, first, 8, concatBytes([u32(right), u32(entries)]));
+    this.#pages.edit(parent.page, second, end - second, emptyBytes);
+    this.#pages.edit(parent.page, first, 8, concatBytes([u32(right), u32(entries)]));
   }
 
   /** Removes top pages that have only one row. */
@@ -408,27 +426,21 @@ export class PageTree implements EntryTree<PathSpot> {
   }
 }
 
-function leafOf(path: readonly Turn[]): Turn {
-  return path.at(-1) ?? { page: 0, at: 0 };
+function entryIn(page: Uint8Array, keyAt: number, valueAt: number, end: number): Entry {
+  return { key: page.subarray(keyAt, valueAt), value: page.subarray(valueAt, end) };
 }
 
-/** Leaves the offset behind the entry in `read.next`. */
-function entryAt(bytes: Uint8Array, at: number): Entry {
-  const keyLength = varintAt(bytes, at);
-  const valueLength = varintAt(bytes, read.next);
-  const start = read.next + keyLength;
-  const entry = {
-    key: bytes.subarray(read.next, start),
-    value: bytes.subarray(start, start + valueLength),
-  };
-  read.next = start + valueLength;
-  return entry;
+/** A view of the key of the entry that begins here. */
+function entryKey(bytes: Uint8Array, at: number): Uint8Array {
+  const length = varintAt(bytes, at);
+  varintAt(bytes, read.next);
+  return bytes.subarray(read.next, read.next + length);
 }
 
 function lastKey(bytes: Uint8Array): Uint8Array {
   let last = 0;
   for (let at = 0; at < bytes.length; at = entryEnd(bytes, at)) last = at;
-  return bytes.length === 0 ? emptyBytes : entryAt(bytes, last).key.slice();
+  return bytes.length === 0 ? emptyBytes : entryKey(bytes, last).slice();
 }
 
 function entriesIn(bytes: Uint8Array): number {
@@ -452,5 +464,6 @@ function middleOf(bytes: Uint8Array, at: number, added: number): number {
 }
 
 function spliced(bytes: Uint8Array, at: number, added: Uint8Array): Uint8Array {
+  if (bytes.length === 0) return added;
   return concatBytes([bytes.subarray(0, at), added, bytes.subarray(at)]);
 }

@@ -3,7 +3,7 @@
 
 import { pooledCopy } from "../../../base/byte-pool.js";
 import { emptyBytes } from "../../../base/bytes.js";
-import { bytesOf, textOf } from "../args.js";
+import { bytesOf, textIn } from "../args.js";
 import type {
   End,
   Field,
@@ -21,6 +21,22 @@ import type { Trees } from "./trees.js";
 const pageNumbers = 2 ** 32;
 const scanRestartsMax = 7;
 const scanPart = { elementsMax: 100_000, pagesMax: 2048 };
+
+function valueIn(page: Uint8Array, _keyAt: number, valueAt: number, end: number): Uint8Array {
+  return pooledCopy(page, valueAt, end);
+}
+
+function fieldIn(page: Uint8Array, keyAt: number, valueAt: number, end: number): Field {
+  return [pooledCopy(page, keyAt, valueAt), pooledCopy(page, valueAt, end)];
+}
+
+function scoreValueIn(page: Uint8Array, _keyAt: number, valueAt: number): number {
+  return scoreIn(page, false, valueAt);
+}
+
+function scoredIn(page: Uint8Array, keyAt: number, keyEnd: number): Scored {
+  return [textIn(page, keyAt + scoreOrderBytes, keyEnd), scoreIn(page, true, keyAt)];
+}
 
 /** What all collections with names have in common: entries in the order of these. */
 class PagedNames {
@@ -90,7 +106,7 @@ class PagedNames {
 export class PagedHash extends PagedNames implements Hash {
   get(field: string): Uint8Array | undefined {
     const spot = this.find(field);
-    return spot.isFound ? pooledCopy(this.tree.at(spot).value) : undefined;
+    return spot.isFound ? this.tree.decodeAt(spot, valueIn) : undefined;
   }
 
   set(field: string, value: Uint8Array): void {
@@ -101,10 +117,8 @@ export class PagedHash extends PagedNames implements Hash {
     this.write(field, value);
   }
 
-  *from(index: number, count: number): Generator<Field> {
-    for (const { key, value } of this.tree.entries(index, count)) {
-      yield [pooledCopy(key), pooledCopy(value)];
-    }
+  from(index: number, count: number): Generator<Field> {
+    return this.tree.decodeFrom(index, count, fieldIn);
   }
 }
 
@@ -113,8 +127,8 @@ export class PagedMembers extends PagedNames implements Members {
     if (!this.has(member)) this.write(member, emptyBytes);
   }
 
-  *from(index: number, count: number): Generator<string> {
-    for (const { key } of this.tree.entries(index, count)) yield textOf(key);
+  from(index: number, count: number): Generator<string> {
+    return this.tree.decodeFrom(index, count, textIn);
   }
 }
 
@@ -131,13 +145,13 @@ export class PagedList implements List {
     return this.#tree.size;
   }
 
-  *from(index: number, count: number): Generator<Uint8Array> {
-    for (const { value } of this.#tree.entries(index, count)) yield pooledCopy(value);
+  from(index: number, count: number): Generator<Uint8Array> {
+    return this.#tree.decodeFrom(index, count, valueIn);
   }
 
   at(index: number): Uint8Array | undefined {
     if (index < 0 || index >= this.size) return undefined;
-    return pooledCopy(this.#tree.at(this.#tree.seekIndex(index)).value);
+    return this.#tree.decodeAt(this.#tree.seekIndex(index), valueIn);
   }
 
   push(end: End, added: readonly Uint8Array[]): void {
@@ -150,6 +164,12 @@ export class PagedList implements List {
   take(end: End, count: number): Uint8Array[] {
     const wanted = Math.min(count, this.size);
     const index = end === "LEFT" ? 0 : this.size - wanted;
+    if (wanted === 1) {
+      const spot = this.#tree.seekIndex(index);
+      const element = this.#tree.decodeAt(spot, valueIn);
+      this.#tree.removeFrom(spot, 1);
+      return [element];
+    }
     const elements = [...this.from(index, wanted)];
     this.remove(index, wanted);
     return end === "LEFT" ? elements : elements.reverse();
@@ -182,42 +202,39 @@ export class PagedScores extends PagedNames implements Scores {
 
   get(member: string): number | undefined {
     const spot = this.find(member);
-    return spot.isFound ? scoreIn(this.tree.at(spot).value) : undefined;
+    return spot.isFound ? this.tree.decodeAt(spot, scoreValueIn) : undefined;
   }
 
   set(member: string, score: number): void {
     const present = this.get(member);
     if (Object.is(present, score)) return;
     this.write(member, bytesOfScore(score));
-    const key = bytesOf(member);
-    if (present !== undefined) this.#leave(key, present);
-    const orderKey = scoreOrder(score, key);
+    if (present !== undefined) this.#leave(member, present);
+    const orderKey = scoreOrder(score, member);
     this.#order.insert(this.#order.seek(orderKey), orderKey, emptyBytes);
   }
 
   override delete(member: string): boolean {
     const score = this.get(member);
     if (score === undefined) return false;
-    this.#leave(bytesOf(member), score);
+    this.#leave(member, score);
     return super.delete(member);
   }
 
-  #leave(member: Uint8Array, score: number): void {
+  #leave(member: string, score: number): void {
     this.#order.removeFrom(this.#order.seek(scoreOrder(score, member)), 1);
   }
 
-  *from(index: number, count: number): Generator<Scored> {
-    for (const { key } of this.#order.entries(index, count)) {
-      yield [textOf(key.subarray(scoreOrderBytes)), scoreIn(key, true)];
-    }
+  from(index: number, count: number): Generator<Scored> {
+    return this.#order.decodeFrom(index, count, scoredIn);
   }
 
   rankOf(member: string): number {
-    return this.#order.seek(scoreOrder(this.get(member) ?? 0, bytesOf(member))).index;
+    return this.#order.seek(scoreOrder(this.get(member) ?? 0, member)).index;
   }
 
   below(score: number, isOver: boolean): number {
-    const key = scoreOrder(score, emptyBytes);
+    const key = scoreOrder(score, "");
     if (!isOver) return this.#order.seek(key).index;
     // The next number in this order: no member has a key in between.
     let at = key.length - 1;
@@ -229,15 +246,13 @@ export class PagedScores extends PagedNames implements Scores {
   belowName(name: string, isOver: boolean): number {
     const [first] = this.#order.entries(0, 1);
     const score = first === undefined ? 0 : scoreIn(first.key, true);
-    const { index, isFound } = this.#order.seek(scoreOrder(score, bytesOf(name)));
+    const { index, isFound } = this.#order.seek(scoreOrder(score, name));
     return isFound && isOver ? index + 1 : index;
   }
 
   remove(index: number, count: number): void {
-    const members = Array.from(this.#order.entries(index, count), ({ key }) => {
-      return key.slice(scoreOrderBytes);
-    });
+    const members = [...this.from(index, count)];
     this.#order.remove(index, count);
-    for (const member of members) super.delete(textOf(member));
+    for (const [member] of members) super.delete(member);
   }
 }

@@ -2,6 +2,7 @@
 // tree keys.
 
 import { copyBytes, pooledBytes, pooledCopy } from "../../../base/byte-pool.js";
+import { putText } from "../args.js";
 
 /** Bytes of a score, in both forms. */
 export const scoreOrderBytes = 8;
@@ -15,18 +16,18 @@ export function bytesOfScore(score: number): Uint8Array {
 }
 
 /** A member's key in the order of scores. Both zeros are one number there. */
-export function scoreOrder(score: number, member: Uint8Array): Uint8Array {
+export function scoreOrder(score: number, member: string): Uint8Array {
   view.setFloat64(0, score === 0 ? 0 : score);
   turn((bytes[0] ?? 0) >= 0x80);
   const key = pooledBytes(scoreOrderBytes + member.length);
   copyBytes(key, 0, bytes);
-  copyBytes(key, scoreOrderBytes, member);
+  putText(key, scoreOrderBytes, member);
   return key;
 }
 
 /** @param isOrdered whether they are the beginning of such a key */
-export function scoreIn(from: Uint8Array, isOrdered = false): number {
-  for (let i = 0; i < scoreOrderBytes; i++) bytes[i] = from[i] ?? 0;
+export function scoreIn(from: Uint8Array, isOrdered = false, at = 0): number {
+  for (let i = 0; i < scoreOrderBytes; i++) bytes[i] = from[at + i] ?? 0;
   if (isOrdered) turn((bytes[0] ?? 0) < 0x80);
   return view.getFloat64(0);
 }

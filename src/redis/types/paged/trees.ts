@@ -8,7 +8,7 @@ import { PageTree, type TreeHost, type TreeState } from "./page-tree.js";
 /** What the collection's item says of its pages. */
 export type PagedState = {
   readonly nextPage: number;
-  readonly trees: readonly TreeState[];
+  readonly trees: TreeState[];
   /**
    * Only if the item expires with its last element: the shard time at which its key would expire
    * otherwise; 0 = never.
@@ -24,17 +24,26 @@ export function firstState(random: Random): PagedState {
   return { nextPage: random.between(0, 2 ** 30 - 1), trees: [] };
 }
 
-export class Trees {
+export class Trees implements TreeHost {
   readonly pages: StepPages;
-  #nextPage: number;
+  readonly state: { nextPage: number; readonly trees: TreeState[] };
   readonly #trees: PageTree[];
-  readonly #host: TreeHost;
+  readonly #work: Work;
 
+  /** It takes ownership of the trees' states, and updates them. */
   constructor(pages: StepPages, work: Work, { nextPage, trees }: PagedState) {
-    this.#host = { newPage: () => this.#nextPage++, onRead: (bytes) => work.spendBytes(bytes) };
     this.pages = pages;
-    this.#nextPage = nextPage;
-    this.#trees = trees.map((state) => new PageTree(pages, { ...state }, this.#host));
+    this.#work = work;
+    this.state = { nextPage, trees };
+    this.#trees = trees.map((state) => new PageTree(pages, state, this));
+  }
+
+  newPage(): number {
+    return this.state.nextPage++;
+  }
+
+  onRead(bytes: number): void {
+    this.#work.spendBytes(bytes);
   }
 
   /** How many trees there are. */
@@ -46,12 +55,9 @@ export class Trees {
   at(number: number): PageTree {
     while (this.#trees.length <= number) {
       const empty = { root: 0, height: 0, size: 0 };
-      this.#trees.push(new PageTree(this.pages, empty, this.#host));
+      this.#trees.push(new PageTree(this.pages, empty, this));
+      this.state.trees.push(empty);
     }
     return this.#trees[number] as PageTree;
-  }
-
-  get state(): PagedState {
-    return { nextPage: this.#nextPage, trees: this.#trees.map(({ state }) => state) };
   }
 }

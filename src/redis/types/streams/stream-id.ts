@@ -1,8 +1,8 @@
 // Stream entry IDs: a 64-bit millisecond time and a 64-bit sequence number, held as one bigint so
 // that they compare and increment directly.
 
-import { copyBytes, pooledCopy } from "../../../base/byte-pool.js";
-import { bigintOf, CommandError, textOf } from "../args.js";
+import { copyBytes, pooledBytes } from "../../../base/byte-pool.js";
+import { CommandError, integerOf, textOf } from "../args.js";
 
 export type StreamId = bigint;
 
@@ -30,9 +30,15 @@ const view = new DataView(scratch.buffer);
 
 /** Sixteen bytes that are in the order of the ids. */
 export function idBytes(id: StreamId): Uint8Array {
+  const bytes = pooledBytes(16);
+  putId(bytes, 0, id);
+  return bytes;
+}
+
+export function putId(bytes: Uint8Array, at: number, id: StreamId): void {
   view.setBigUint64(0, id >> bits);
   view.setBigUint64(8, id);
-  return pooledCopy(scratch);
+  for (let i = 0; i < 16; i++) bytes[at + i] = scratch[i] ?? 0;
 }
 
 export function idIn(bytes: Uint8Array, at = 0): StreamId {
@@ -90,7 +96,7 @@ export function newIdOf(word: Uint8Array | undefined): NewId {
 
 /** A count that may not be below 0. */
 export function countOf(word: Uint8Array | undefined, name: string): number {
-  const count = Number(bigintOf(word));
+  const count = integerOf(word);
   if (count < 0) throw new CommandError(`ERR The ${name} argument must be >= 0.`);
   return count;
 }

@@ -1,11 +1,12 @@
 // A Redis stream: entries in ID order, and metadata about deleted ones. Consumer groups are in
 // groups.ts.
 
-import { Reader, Writer } from "../../../base/binary.js";
-import { pooledCopy } from "../../../base/byte-pool.js";
+import { Reader } from "../../../base/binary.js";
+import { pooledBytes, pooledCopy } from "../../../base/byte-pool.js";
 import { bytesOf, CommandError } from "../args.js";
 import type { Range } from "../collection-access.js";
 import type { EntryTree } from "../paged/entry-tree.js";
+import { putVarint, stringsBytes, varintBytes } from "../paged/page-text.js";
 import type { Work } from "../work.js";
 import {
   highestId,
@@ -15,6 +16,7 @@ import {
   lowestId,
   msOf,
   type NewId,
+  putId,
   type StreamId,
 } from "./stream-id.js";
 import type { StreamTrees } from "./trees.js";
@@ -60,17 +62,19 @@ export class Stream {
     const facts = trees.at(treeOf.facts);
     const spot = facts.seek(factsKey);
     if (!spot.isFound) return;
-    const reader = new Reader(facts.at(spot).value);
-    this.lastId = idIn(reader.raw(16));
-    this.maxDeletedId = idIn(reader.raw(16));
-    this.entriesAdded = reader.varint();
+    const { value } = facts.at(spot);
+    this.lastId = idIn(value);
+    this.maxDeletedId = idIn(value, 16);
+    this.entriesAdded = new Reader(value, 32).varint();
   }
 
   /** Writes the facts into their tree. Call it after changes, before the trees are stored. */
   finish(): void {
     const { lastId, maxDeletedId, entriesAdded } = this;
-    const writer = new Writer(48).raw(idBytes(lastId)).raw(idBytes(maxDeletedId));
-    const value = writer.varint(entriesAdded).finishPooled();
+    const value = pooledBytes(32 + varintBytes(entriesAdded));
+    putId(value, 0, lastId);
+    putId(value, 16, maxDeletedId);
+    putVarint(value, 32, entriesAdded);
     const facts = this.trees.at(treeOf.facts);
     const spot = facts.seek(factsKey);
     if (spot.isFound) facts.replace(spot, value);
@@ -89,9 +93,7 @@ export class Stream {
   /** Adds an entry at the end. @throws {CommandError} when the id is not above the last one */
   add(asked: NewId, fields: readonly Uint8Array[], wall: number): StreamId {
     const id = this.#newId(asked, wall);
-    const writer = new Writer(256);
-    for (const word of fields) writer.bytes(word);
-    this.#log.insert(this.#log.end(), idBytes(id), writer.finishPooled());
+    this.#log.insert(this.#log.end(), idBytes(id), stringsBytes(fields));
     this.lastId = id;
     this.entriesAdded++;
     return id;
