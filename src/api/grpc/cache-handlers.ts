@@ -75,32 +75,33 @@ export function cacheHandlers(
   });
   const connections = new ReadYourWritesTable();
   const operation = operationsOf(context, backend, { leases, connections });
-  /** The session token after the reply. Reads have the caller's token, if it sent one. */
-  const seen = (reply: DataReply, request: Parameters<typeof tokenAfter>[2]) => ({
-    sessionToken: tokenAfter(reply.fence, backend.map(), request),
-  });
+  /** Adds the session token after the reply. Reads have the caller's token, if it sent one. */
+  const withToken = (
+    response: { sessionToken?: Uint8Array | null | undefined },
+    reply: DataReply,
+    request: Parameters<typeof tokenAfter>[2],
+  ): object => {
+    response.sessionToken = tokenAfter(reply.fence, backend.map(), request);
+    return response;
+  };
 
   return {
-    get: operation(getRequest, (reply, request) => ({
-      ...getResponse(of("get", reply), backend.region),
-      ...(request.readMode === ReadMode.SESSION ? seen(reply, request) : {}),
-    })),
-    set: operation(setRequest, (reply, { key }) => ({
-      ...setResponse(of("set", reply)),
-      ...seen(reply, { key }),
-    })),
-    delete: operation(deleteRequest, (reply, { key }) => ({
-      ...deleteResponse(of("delete", reply)),
-      ...seen(reply, { key }),
-    })),
-    touch: operation(touchRequest, (reply, { key }) => ({
-      ...touchResponse(of("touch", reply)),
-      ...seen(reply, { key }),
-    })),
-    increment: operation(incrementRequest, (reply, { key }) => ({
-      ...incrementResponse(of("increment", reply)),
-      ...seen(reply, { key }),
-    })),
+    get: operation(getRequest, (reply, request) => {
+      const response = getResponse(of("get", reply), backend.region);
+      return request.readMode === ReadMode.SESSION ? withToken(response, reply, request) : response;
+    }),
+    set: operation(setRequest, (reply, { key }) =>
+      withToken(setResponse(of("set", reply)), reply, { key }),
+    ),
+    delete: operation(deleteRequest, (reply, { key }) =>
+      withToken(deleteResponse(of("delete", reply)), reply, { key }),
+    ),
+    touch: operation(touchRequest, (reply, { key }) =>
+      withToken(touchResponse(of("touch", reply)), reply, { key }),
+    ),
+    increment: operation(incrementRequest, (reply, { key }) =>
+      withToken(incrementResponse(of("increment", reply)), reply, { key }),
+    ),
     limit: operation(limitRequest, (reply) => coordinationResult(of("step", reply)).limit),
     lock: operation(lockRequest, (reply) => coordinationResult(of("step", reply)).lock),
     batch: unary<Message<"BatchRequest">, cache.v1.BatchResponse.$Properties>(
@@ -113,10 +114,9 @@ export function cacheHandlers(
     ),
     invalidate: invalidateHandler(context, backend, connections),
     scan: scanHandler(context, backend),
-    fill: operation(fillRequest, (reply, { key }) => ({
-      ...fillResponse(of("fill", reply)),
-      ...seen(reply, { key }),
-    })),
+    fill: operation(fillRequest, (reply, { key }) =>
+      withToken(fillResponse(of("fill", reply)), reply, { key }),
+    ),
   };
 }
 

@@ -29,11 +29,13 @@ type AnyCall = {
   emit(event: "error", error: unknown): boolean;
 };
 
-const callers = new WeakMap<object, Caller>();
+/** A property, since an entry in a WeakMap for each call slows down every garbage collection. */
+const admitted = Symbol("caller");
+type Admitted = { [admitted]?: Caller };
 
 /** The accepted caller of a call that passed {@link guarded}. */
 export function callerOf(call: object): Caller {
-  const caller = callers.get(call);
+  const caller = (call as Admitted)[admitted];
   assert(caller !== undefined, "a call reached its handler without an access check");
   return caller;
 }
@@ -84,7 +86,7 @@ function behind(
     try {
       const { request } = call as AnyCall;
       const caller = admitBy(guard, rule, () => credentialsOf(call as AnyCall), request);
-      callers.set(call as object, caller);
+      (call as Admitted)[admitted] = caller;
       answer = hiding(answer, rule.hides, rule.hides && guard.view(caller, "see"));
       answer = hiding(answer, rule.hidesItems, rule.hidesItems && guard.view(caller, "read"));
     } catch (error) {

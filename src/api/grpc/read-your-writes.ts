@@ -9,6 +9,8 @@ import { ReadYourWrites } from "../../service/read-your-writes.js";
 const connectionsMax = 10_000;
 /** Milliseconds after which a connection without calls is forgotten, if others need its place. */
 const idleMsMax: Duration = 600_000;
+/** Moving an entry to the end on every call would keep rebuilding the Map. */
+const refreshMs: Duration = 1000;
 
 type Entry = { readonly past: ReadYourWrites; usedAt: Instant };
 
@@ -19,6 +21,7 @@ export class ReadYourWritesTable {
   /** undefined = there are too many. */
   of(peer: string, now: Instant): ReadYourWrites | undefined {
     const existing = this.#entries.get(peer);
+    if (existing !== undefined && now < after(existing.usedAt, refreshMs)) return existing.past;
     if (existing === undefined && this.#entries.size >= connectionsMax && !this.#forgetOne(now)) {
       return undefined;
     }

@@ -11,7 +11,6 @@ import type {
 } from "../../model/data-request.js";
 import { coordinationResult } from "./coordination-translation.js";
 import { fillResponse, leaseMessage } from "./load-translation.js";
-import { fenced } from "./reply-fence.js";
 
 const { v1 } = cache;
 
@@ -26,7 +25,8 @@ export function getResponse(reply: GetReply, region: string): cache.v1.GetRespon
     ttlMs: reply.ttlMs === undefined ? null : Math.ceil(reply.ttlMs),
     ageMs: Math.max(0, Math.floor(reply.ageMs)),
     loadStamp: reply.loadStamp,
-    ...(reply.near && { nearTtlMs: reply.near.ttlMs, tags: [...reply.near.tags] }),
+    nearTtlMs: reply.near?.ttlMs ?? null,
+    tags: reply.near === undefined ? null : [...reply.near.tags],
     position: reply.position ?? 0,
     lease: reply.lease === undefined ? null : leaseMessage(reply.lease),
     originBusy: reply.originBusy ?? false,
@@ -36,18 +36,24 @@ export function getResponse(reply: GetReply, region: string): cache.v1.GetRespon
       region,
       lagMs: Math.max(0, Math.ceil(lagMs)),
     },
-    ...fenced(reply.fence),
+    mapVersion: reply.fence.mapVersion,
+    fence: reply.fence,
   };
 }
 
 export function setResponse(reply: SetReply): cache.v1.SetResponse.$Properties {
   const { version, achieved } = reply;
   const status = v1.SetResponse.Status[reply.status];
-  return { status, version, achieved, ...fenced(reply.fence) };
+  return { status, version, achieved, mapVersion: reply.fence.mapVersion, fence: reply.fence };
 }
 
 export function deleteResponse(reply: DeleteReply): cache.v1.DeleteResponse.$Properties {
-  return { existed: reply.existed, achieved: reply.achieved, ...fenced(reply.fence) };
+  return {
+    existed: reply.existed,
+    achieved: reply.achieved,
+    mapVersion: reply.fence.mapVersion,
+    fence: reply.fence,
+  };
 }
 
 export function touchResponse(reply: TouchReply): cache.v1.TouchResponse.$Properties {
@@ -55,7 +61,8 @@ export function touchResponse(reply: TouchReply): cache.v1.TouchResponse.$Proper
     status: v1.TouchResponse.Status[reply.status],
     ttlMs: reply.ttlMs === undefined ? null : Math.ceil(reply.ttlMs),
     achieved: reply.achieved,
-    ...fenced(reply.fence),
+    mapVersion: reply.fence.mapVersion,
+    fence: reply.fence,
   };
 }
 
@@ -65,7 +72,8 @@ export function incrementResponse(reply: IncrementReply): cache.v1.IncrementResp
     version: reply.version,
     ttlMs: reply.ttlMs === undefined ? null : Math.ceil(reply.ttlMs),
     achieved: reply.achieved,
-    ...fenced(reply.fence),
+    mapVersion: reply.fence.mapVersion,
+    fence: reply.fence,
   };
 }
 

@@ -57,8 +57,18 @@ export function getRequest(message: cache.v1.GetRequest): GetRequest | LoadReque
   const seen = mode === "session" ? tokenOf(message.sessionToken).all(slotOf(key)) : undefined;
   const { near } = message;
   const atLeast = message.atLeast as Sequence;
-  const asCopy = { readMode: mode, maxStalenessMs, seen, atLeast, loader: loaders[message.loader] };
-  return { kind: "get", namespace, key, ...asCopy, near };
+  const loader = loaders[message.loader];
+  return {
+    kind: "get",
+    namespace,
+    key,
+    readMode: mode,
+    maxStalenessMs,
+    seen,
+    atLeast,
+    loader,
+    near,
+  };
 }
 
 /** @throws {CacheError} when a field is out of range or not supported */

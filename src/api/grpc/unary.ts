@@ -84,9 +84,9 @@ export function unary<Request, Response>(
       const reply = { ok, fail, isWanted, peer: call.getPeer() };
       const caller = callerOf(call);
       if (call.getPath().startsWith(dataPath)) {
-        context.bounds?.caller(call.getPeer(), caller.name)?.take(requestsIn(call.request));
+        context.bounds?.caller(reply.peer, caller.name)?.take(requestsIn(call.request));
       }
-      const [header] = call.metadata.get("traceparent");
+      const header = call.metadata.get("traceparent")[0];
       const trace = header === undefined ? undefined : traceContextOf(String(header));
       work(call.request, deadline, reply, caller, trace);
     } catch (error) {
