@@ -2,20 +2,20 @@
 // loads at once. Also while a node is killed, and after the database has failed for a while.
 
 import { setTimeout as delay } from "node:timers/promises";
-import { ColdFleet, type CrowdReport } from "../demo/cold/fleet.js";
+import { type BurstReport, LoaderFleet } from "../demo/loaders/fleet.js";
 import { BenchCluster } from "../support/cluster.js";
 import { type BenchResult, type BenchWish, runBench, say } from "../support/command-line.js";
 import { holdfastVersion } from "../support/machine.js";
 
 const budget = 30;
 const namespace = "behind";
-const crowd = { keys: 300, callers: 10_000, patienceMs: 5000 };
+const burst = { keys: 300, callers: 10_000, timeoutMs: 5000 };
 /** Callers that show whether all is normal again, and have a second. */
-const probe = { keys: 30, callers: 400, patienceMs: 1000 };
+const probe = { keys: 30, callers: 400, timeoutMs: 1000 };
 const downMs = 5000;
 const recoveryMsMax = 30_000;
 
-function reportLine(what: string, { loads, most, failed, failures, tookMs }: CrowdReport): string {
+function reportLine(what: string, { loads, most, failed, failures, tookMs }: BurstReport): string {
   const errors = failed === 0 ? "nobody failed" : `${failed} failed: ${JSON.stringify(failures)}`;
   const line = `${what}: ${loads} loads, ${most} at once, ${errors}, ${tookMs} ms`;
   say(line);
@@ -23,16 +23,16 @@ function reportLine(what: string, { loads, most, failed, failures, tookMs }: Cro
 }
 
 /** Lets the database fail under load. Returns how long the callers suffered after its return. */
-async function recovery(fleet: ColdFleet): Promise<number> {
+async function recovery(fleet: LoaderFleet): Promise<number> {
   fleet.isDown = true;
-  const suffering = fleet.ask({ ...crowd, callers: 2000, prefix: "down", patienceMs: downMs });
+  const suffering = fleet.run({ ...burst, callers: 2000, prefix: "down", timeoutMs: downMs });
   await delay(downMs);
   fleet.isDown = false;
   const since = performance.now();
   await suffering;
   for (let round = 0; performance.now() - since < recoveryMsMax; round++) {
     const startedAt = performance.now();
-    const { failed } = await fleet.ask({ ...probe, prefix: `after-${round}` });
+    const { failed } = await fleet.run({ ...probe, prefix: `after-${round}` });
     if (failed === 0) return Math.round(startedAt - since);
   }
   return recoveryMsMax;
@@ -43,12 +43,16 @@ async function bench({ basePort }: BenchWish): Promise<BenchResult> {
   await using cluster = await BenchCluster.start({ nodes: 3, basePort });
   const config = { origin_concurrency: `${budget}`, origin_timeout: "5s", max_bytes: "32mb" };
   await cluster.client.admin.createNamespace(namespace, config);
-  await using fleet = await ColdFleet.start("holdfast", cluster.addresses.join(","), { namespace });
-  await fleet.ask({ ...probe, prefix: "first" });
-  const calm = await fleet.ask({ ...crowd, prefix: "cold" });
+  await using fleet = await LoaderFleet.start({
+    kind: "holdfast",
+    address: cluster.addresses.join(","),
+    namespace,
+  });
+  await fleet.run({ ...probe, prefix: "first" });
+  const calm = await fleet.run({ ...burst, prefix: "cold" });
   const lines = [reportLine("cold start", calm)];
-  const begun = fleet.loaded(100);
-  const storm = fleet.ask({ ...crowd, prefix: "killed" });
+  const begun = fleet.untilLoads(100);
+  const storm = fleet.run({ ...burst, prefix: "killed" });
   await begun;
   cluster.program("n2").kill();
   const killed = await storm;

@@ -4,97 +4,105 @@
 // `--quick` uses fewer items and does not wait.
 
 import { setTimeout as delay } from "node:timers/promises";
-import { parseArgs } from "node:util";
 import { memoryText } from "../../cli/output/memory-text.js";
 import { Random } from "../../src/base/random.js";
 import { text } from "../../src/sdk/index.js";
 import { BenchCluster } from "../support/cluster.js";
-import { say } from "../support/command-line.js";
+import { readFlags, runMain, say } from "../support/command-line.js";
 import { processorUsOfThreads } from "../support/machine.js";
 import { zipf } from "../support/traces/draws.js";
 
-const { values } = parseArgs({
-  options: {
-    quick: { type: "boolean", default: false },
-    "base-port": { type: "string", default: "9401" },
-  },
-});
-const [archived, readCount, windowMs, stepMsMax] = values.quick
+const flags = readFlags({ quick: false, "base-port": 9401 });
+const [archived, readCount, windowMs, stepMsMax] = flags.quick
   ? [500, 1000, 100, 0]
   : [20_000, 12_000, 90_000, 600_000];
-const basePort = Number(values["base-port"]);
-await using cluster = await BenchCluster.start({ nodes: 3, basePort, shards: 12, leaseMs: 10_000 });
-const { admin } = cluster.client;
+const basePort = flags["base-port"];
 
-async function create(name: string, config: Record<string, string>) {
-  const { index } = await admin.createNamespace(name, config);
-  await admin.waitEffective(name, index, { timeoutMs: 60_000 });
-  return cluster.client.namespace(name, { codec: text });
-}
-
-const balanced = { balance: "auto", balance_min_bytes: "64kb" };
-const pages = await create("pages", { max_bytes: "4mb", ...balanced });
-const users = await create("users", { max_bytes: "512kb", ...balanced });
-const archive = await create("archive", { max_bytes: "16mb", eviction: "none" });
-const random = new Random(1);
-const [pageOf, userOf] = [zipf(random, 200, 0.9), zipf(random, 3000, 0.6)];
-const patient = { timeoutMs: 60_000 };
-
-async function inBatches(count: number, work: (at: number) => Promise<unknown>): Promise<void> {
-  for (let from = 0; from < count; from += 50) {
-    await Promise.all(Array.from({ length: 50 }, (_, at) => work(from + at)));
-  }
-}
-
-/** Returns the hit ratio of `users`. */
-async function traffic(reads: number): Promise<number> {
-  let misses = 0;
-  await inBatches(reads, async (at) => {
-    const [user, page] = [`user:${userOf()}:profile`, `/products/${pageOf()}`];
-    if ((await users.get(user, patient)) === undefined) {
-      misses++;
-      await users.set(user, "u".repeat(900), { ttl: "1h", ...patient });
-    }
-    if (at % 4 > 0 || (await pages.get(page, patient)) !== undefined) return;
-    await pages.set(page, "p".repeat(4000), { tags: [`product:${at}`], ...patient });
+runMain("demo:memory", async () => {
+  await using cluster = await BenchCluster.start({
+    nodes: 3,
+    basePort,
+    shards: 12,
+    leaseMs: 10_000,
   });
-  return 1 - misses / reads;
-}
+  const { admin } = cluster.client;
 
-/** Milliseconds of processor time that each node takes meanwhile. */
-async function costOf(work: () => Promise<unknown>): Promise<number[]> {
-  const used = () =>
-    ["n1", "n2", "n3"].map((id) => processorUsOfThreads(cluster.program(id).pid ?? 0));
-  const before = used();
-  await work();
-  return used().map((us, at) => Math.round((us - (before[at] ?? 0)) / 1000));
-}
-
-say("filling");
-await inBatches(archived, (at) => archive.set(`order:${at}`, "o".repeat(100), patient));
-await archive.set("export:2025", "e".repeat(900_000), patient);
-say("reading");
-const hitRatio = await traffic(readCount);
-const report = await admin.memory.report(patient);
-console.log(memoryText(report, { isSingle: false, prefix: undefined }));
-
-say("waiting for balance=auto, and measuring what reports cost meanwhile");
-const idleMs = await costOf(() => delay(windowMs));
-const askedMs = await costOf(async () => {
-  for (const end = Date.now() + windowMs; Date.now() < end; await delay(Math.min(5000, windowMs))) {
-    await admin.memory.report(patient);
+  async function create(name: string, config: Record<string, string>) {
+    const { index } = await admin.createNamespace(name, config);
+    await admin.waitEffective(name, index, { timeoutMs: 60_000 });
+    return cluster.client.namespace(name, { codec: text });
   }
-});
-const reportsCorePct = askedMs.map((ms, at) => (100 * (ms - (idleMs[at] ?? 0))) / windowMs);
-console.log(JSON.stringify({ idleMs, askedMs, reportsCorePct }));
-const sizeOfUsers = async () => (await admin.namespace("users", patient)).config.maxBytes;
-const end = Date.now() + stepMsMax;
-while ((await sizeOfUsers()) === 2 ** 19 && Date.now() < end) await delay(5000);
-const steppedBytes = (await sizeOfUsers()) - 2 ** 19;
 
-const doubled = report.namespaces.find(({ namespace }) => namespace === "users")?.curve[3];
-await admin.memory.move({ from: "pages", to: "users", bytes: 2 ** 19 - steppedBytes }, patient);
-// From empty again, as the curve was measured.
-await admin.flushNamespace("users", patient);
-const realHitRatio = await traffic(readCount);
-console.log(JSON.stringify({ hitRatio, steppedBytes, promised: doubled?.hitRatio, realHitRatio }));
+  const balanced = { balance: "auto", balance_min_bytes: "64kb" };
+  const pages = await create("pages", { max_bytes: "4mb", ...balanced });
+  const users = await create("users", { max_bytes: "512kb", ...balanced });
+  const archive = await create("archive", { max_bytes: "16mb", eviction: "none" });
+  const random = new Random(1);
+  const [pageOf, userOf] = [zipf(random, 200, 0.9), zipf(random, 3000, 0.6)];
+  const patient = { timeoutMs: 60_000 };
+
+  async function inBatches(count: number, work: (at: number) => Promise<unknown>): Promise<void> {
+    for (let from = 0; from < count; from += 50) {
+      await Promise.all(Array.from({ length: 50 }, (_, at) => work(from + at)));
+    }
+  }
+
+  /** Returns the hit ratio of `users`. */
+  async function traffic(reads: number): Promise<number> {
+    let misses = 0;
+    await inBatches(reads, async (at) => {
+      const [user, page] = [`user:${userOf()}:profile`, `/products/${pageOf()}`];
+      if ((await users.get(user, patient)) === undefined) {
+        misses++;
+        await users.set(user, "u".repeat(900), { ttl: "1h", ...patient });
+      }
+      if (at % 4 > 0 || (await pages.get(page, patient)) !== undefined) return;
+      await pages.set(page, "p".repeat(4000), { tags: [`product:${at}`], ...patient });
+    });
+    return 1 - misses / reads;
+  }
+
+  /** Milliseconds of processor time that each node takes meanwhile. */
+  async function costOf(work: () => Promise<unknown>): Promise<number[]> {
+    const used = () =>
+      ["n1", "n2", "n3"].map((id) => processorUsOfThreads(cluster.program(id).pid ?? 0));
+    const before = used();
+    await work();
+    return used().map((us, at) => Math.round((us - (before[at] ?? 0)) / 1000));
+  }
+
+  say("filling");
+  await inBatches(archived, (at) => archive.set(`order:${at}`, "o".repeat(100), patient));
+  await archive.set("export:2025", "e".repeat(900_000), patient);
+  say("reading");
+  const hitRatio = await traffic(readCount);
+  const report = await admin.memory.report(patient);
+  console.log(memoryText(report, { isSingle: false, prefix: undefined }));
+
+  say("waiting for balance=auto, and measuring what reports cost meanwhile");
+  const idleMs = await costOf(() => delay(windowMs));
+  const askedMs = await costOf(async () => {
+    for (
+      const end = Date.now() + windowMs;
+      Date.now() < end;
+      await delay(Math.min(5000, windowMs))
+    ) {
+      await admin.memory.report(patient);
+    }
+  });
+  const reportsCorePct = askedMs.map((ms, at) => (100 * (ms - (idleMs[at] ?? 0))) / windowMs);
+  console.log(JSON.stringify({ idleMs, askedMs, reportsCorePct }));
+  const sizeOfUsers = async () => (await admin.namespace("users", patient)).config.maxBytes;
+  const end = Date.now() + stepMsMax;
+  while ((await sizeOfUsers()) === 2 ** 19 && Date.now() < end) await delay(5000);
+  const steppedBytes = (await sizeOfUsers()) - 2 ** 19;
+
+  const doubled = report.namespaces.find(({ namespace }) => namespace === "users")?.curve[3];
+  await admin.memory.move({ from: "pages", to: "users", bytes: 2 ** 19 - steppedBytes }, patient);
+  // From empty again, as the curve was measured.
+  await admin.flushNamespace("users", patient);
+  const realHitRatio = await traffic(readCount);
+  console.log(
+    JSON.stringify({ hitRatio, steppedBytes, promised: doubled?.hitRatio, realHitRatio }),
+  );
+});

@@ -1,24 +1,17 @@
 // `npm run demo:regions`: what people in three regions see while a row changes, a region is cut off
 // and comes back, and the home region dies.
 
-import { parseArgs } from "node:util";
 import { facts } from "../../cli/output/table.js";
-import type { RegionClient } from "../bench/regions/region-client.js";
-import { oneWayMs, RegionCluster } from "../bench/regions/region-cluster.js";
-import { say } from "../support/command-line.js";
+import { oneWayMs, type RegionClient, RegionCluster } from "../bench/regions/region-cluster.js";
+import { readFlags, runMain, say } from "../support/command-line.js";
 import { median, quantile, rounded } from "../support/samples.js";
 
-const { values } = parseArgs({
-  options: {
-    quick: { type: "boolean", default: false },
-    "base-port": { type: "string", default: "9801" },
-  },
-});
-const basePort = Number(values["base-port"]);
+const flags = readFlags({ quick: false, "base-port": 9801 });
+const basePort = flags["base-port"];
 const layout = { shards: 16, regions: ["eu", "eu", "us", "us", "ap"] };
 const [home, away] = ["eu", "us"] as const;
 const key = "price";
-const readMs = values.quick ? 300 : 3000;
+const readMs = flags.quick ? 300 : 3000;
 
 /** The same time in all processes of this machine. */
 const clock = (): number => performance.timeOrigin + performance.now();
@@ -33,7 +26,7 @@ function title(text: string): void {
 
 /** The answers to readers of one region in a while. */
 async function readersOf(client: RegionClient): Promise<readonly [string, string]> {
-  const { times, local, failed } = await client.ask("read", { keys: [key], ms: readMs });
+  const { times, local, failed } = await client.call("read", { keys: [key], ms: readMs });
   const all = times.length + failed;
   const near = all === 0 ? 0 : Math.round((100 * local) / all);
   const slowest = rounded(quantile(times, 0.99));
@@ -48,10 +41,10 @@ async function readersOf(client: RegionClient): Promise<readonly [string, string
 /** Changes the row, and says when each region saw it. */
 async function change(writer: RegionClient, readers: readonly RegionClient[], value: string) {
   const begunAt = clock();
-  const written = writer.ask("write", { keys: [key], value });
+  const written = writer.call("write", { keys: [key], value });
   const seen = await Promise.all(
     readers.map(async (client) => {
-      const at = await client.ask("awaitValue", { key, value });
+      const at = await client.call("awaitValue", { key, value });
       const way = oneWayMs(writer.region, client.region);
       return [
         client.region,
@@ -68,17 +61,14 @@ async function demo(): Promise<void> {
   tell("Round trips: eu–us 80 ms, us–ap 110 ms, eu–ap 150 ms.");
   await using world = await RegionCluster.start({ ...layout, basePort });
   await world.settle(home, "region");
-  const { admin } = world.operator;
-  const fields = { read_mode: "bounded", max_staleness_ms: "1000", write_concern: "insync" };
-  const { index } = await admin.createNamespace("bench", { ...fields, max_bytes: "16mb" });
-  await admin.waitEffective("bench", index);
+  await world.createNamespace();
   const [eu, us, ap] = [
     await world.client("eu"),
     await world.client("us"),
     await world.client("ap"),
   ];
   const all = [eu, us, ap];
-  await eu.ask("write", { keys: [key], value: "10 €" });
+  await eu.call("write", { keys: [key], value: "10 €" });
 
   title("Everybody reads, and the row changes in eu");
   const reading = Promise.all(all.map(readersOf));
@@ -89,25 +79,22 @@ async function demo(): Promise<void> {
   world.setCut(away, true);
   tell(facts(await Promise.all(all.map(readersOf))));
   await change(eu, [eu, ap], "12 €");
-  await world.until("a quick refusal", async () => {
-    const { times } = await us.ask("tryWrites", { count: 3 });
-    return times.length === 3 && Math.max(...times) < 50;
-  });
-  const { times } = await us.ask("tryWrites", { count: 50 });
+  await world.untilRejecting(us);
+  const { times } = await us.call("tryWrites", { count: 50 });
   tell(facts([["us", `writes are refused, each within ${Math.ceil(quantile(times, 0.99))} ms`]]));
 
   title("us is back");
   const backAt = clock();
   world.setCut(away, false);
-  const at = await us.ask("awaitValue", { key, value: "12 €" });
+  const at = await us.call("awaitValue", { key, value: "12 €" });
   tell(facts([["us", `sees 12 € after ${Math.round(at - backAt)} ms`]]));
 
   title("eu, the home region, dies");
   await world.settle(home, "region");
   const killedAt = clock();
   world.kill(home);
-  const again = await us.ask("awaitWrites", { keys: ["another"] });
-  const kept = await ap.ask("count", { keys: [key], value: "12 €" });
+  const again = await us.call("awaitWrites", { keys: ["another"] });
+  const kept = await ap.call("count", { keys: [key], value: "12 €" });
   if (kept !== 1) throw new Error("ap has lost the row");
   tell(
     facts([
@@ -117,12 +104,5 @@ async function demo(): Promise<void> {
   );
 }
 
-for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => process.exit(130));
 say("starting the nodes");
-demo().then(
-  () => process.exit(0),
-  (error: unknown) => {
-    process.stderr.write(`demo:regions: ${error instanceof Error ? error.stack : String(error)}\n`);
-    process.exit(1);
-  },
-);
+runMain("demo:regions", demo);

@@ -5,11 +5,10 @@
 // First: the client runs on the engine flags of a node.
 import "../../src/server/engine-flags.js";
 import { setTimeout as delay } from "node:timers/promises";
-import { parseArgs } from "node:util";
 import { slotOfText } from "../../src/model/slot.js";
 import { type CacheClient, text } from "../../src/sdk/index.js";
 import { BenchCluster } from "../support/cluster.js";
-import { say } from "../support/command-line.js";
+import { readFlags, runMain, say } from "../support/command-line.js";
 import { type Summary, summarize } from "../support/samples.js";
 import { ShardLoad } from "../support/shard-load.js";
 import { verdictOf } from "./verdict.js";
@@ -194,14 +193,8 @@ async function demo(basePort: number, isQuick: boolean) {
 }
 
 async function main(): Promise<void> {
-  const { values } = parseArgs({
-    options: {
-      json: { type: "boolean", default: false },
-      quick: { type: "boolean", default: false },
-      "base-port": { type: "string", default: "9601" },
-    },
-  });
-  const result = await demo(Number(values["base-port"]), values.quick);
+  const flags = readFlags({ json: false, quick: false, "base-port": 9601 });
+  const result = await demo(flags["base-port"], flags.quick);
   const { steps, lost, hitRatio } = result;
   const verdict = verdictOf({
     isCorrect: lost === 0,
@@ -210,11 +203,8 @@ async function main(): Promise<void> {
       steps.every(({ writePauseMs }) => writePauseMs.p99 <= pauseTargetMs) &&
       hitRatio.before - hitRatio.during <= hitTarget,
   });
-  process.stdout.write(values.json ? `${JSON.stringify(result)}\n` : verdict.text);
-  process.exit(verdict.code);
+  process.stdout.write(flags.json ? `${JSON.stringify(result)}\n` : verdict.text);
+  process.exitCode = verdict.code;
 }
 
-main().catch((error: unknown) => {
-  process.stderr.write(`demo:reshard: ${error instanceof Error ? error.stack : String(error)}\n`);
-  process.exit(1);
-});
+runMain("demo:reshard", main);

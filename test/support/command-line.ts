@@ -1,10 +1,10 @@
-// The frame of a benchmark command: its flags, where progress goes, how long it may take, the order
-// of table and JSON on stdout, and its end on a signal.
+// The harness of benchmarks and demos: flags, progress, time limits, output, signals and exit
+// codes.
 
 import { rmSync } from "node:fs";
 import { loadavg } from "node:os";
 import { parseArgs } from "node:util";
-import { wholeNumberFlag } from "../../src/server/config/flags.js";
+import { UsageError, wholeNumberFlag } from "../../src/server/config/flags.js";
 import { type Machine, machineFacts, machineText } from "./machine.js";
 import { rounded } from "./samples.js";
 
@@ -61,18 +61,55 @@ export function runBench(
   bench: (wish: BenchWish, budget: TimeBudget) => Promise<BenchResult>,
   parts: readonly string[] = [],
 ): void {
-  const wish = wishOrExit(name, parts);
+  runMain(name, () => run(name, benchOptions(parts), bench));
+}
+
+/** Runs `main`, then exits: with `process.exitCode`, 2 after a usage error, or 1 after another. */
+export function runMain(name: string, main: () => Promise<void>): void {
   for (const signal of ["SIGINT", "SIGTERM"] as const) {
     // The nodes notice that their parent is gone; directories are removed on the way out.
     process.once(signal, () => process.exit(signal === "SIGINT" ? 130 : 143));
   }
-  run(name, wish, bench).then(
-    () => process.exit(0),
-    (error: unknown) => {
-      process.stderr.write(`${name}: ${error instanceof Error ? error.stack : String(error)}\n`);
-      process.exit(1);
-    },
+  Promise.resolve()
+    .then(main)
+    .then(
+      () => process.exit(),
+      (error: unknown) => {
+        const isUsage = error instanceof UsageError;
+        const text = isUsage ? error.message : ((error as Error).stack ?? error);
+        process.stderr.write(`${name}: ${text}\n`);
+        process.exit(isUsage ? 2 : 1);
+      },
+    );
+}
+
+/** Reads the command line. Each flag has the type of its default. Exits with 2 if it is invalid. */
+export function readFlags<Flags extends object>(defaults: Flags): Flags {
+  const types = new Map(Object.entries(defaults).map(([name, value]) => [name, typeof value]));
+  const options = Object.fromEntries(
+    [...types].map(
+      ([name, type]) => [name, { type: type === "boolean" ? type : "string" }] as const,
+    ),
   );
+  try {
+    const given = Object.entries(parseArgs({ options }).values).map(([name, value]) => [
+      name,
+      types.get(name) === "number" ? wholeNumberFlag(`--${name}`, `${value}`, 0, 1e9) : value,
+    ]);
+    return { ...defaults, ...Object.fromEntries(given) };
+  } catch (error) {
+    process.stderr.write(`${(error as Error).message}\n`);
+    process.exit(2);
+  }
+}
+
+/** Parses `--only`; undefined = all parts. */
+export function chosenParts(only: string, parts: readonly string[]): Set<string> | undefined {
+  if (only === "") return undefined;
+  const unknown = only.split(",").filter((part) => !parts.includes(part));
+  if (unknown.length === 0) return new Set(only.split(","));
+  const choices = parts.length === 0 ? "it has no parts" : `parts are ${parts.join(", ")}`;
+  throw new UsageError(`--only ${unknown.join(",")}: ${choices}`);
 }
 
 async function run(
@@ -124,43 +161,23 @@ export function say(text: string): void {
   process.stderr.write(`  ${text}\n`);
 }
 
-/** Reads the command line; ends the process and says why if it is wrong. */
-function wishOrExit(name: string, parts: readonly string[]): BenchWish {
-  try {
-    const wish = wishOf(process.argv.slice(2));
-    const unknown = [...(wish.only ?? [])].filter((part) => !parts.includes(part));
-    if (unknown.length === 0) return wish;
-    const choices = parts.length === 0 ? "it has no parts" : `parts are ${parts.join(", ")}`;
-    throw new Error(`--only ${unknown.join(",")}: ${choices}`);
-  } catch (error) {
-    process.stderr.write(`${name}: ${error instanceof Error ? error.message : String(error)}\n`);
-    process.exit(2);
-  }
-}
-
-function wishOf(words: readonly string[]): BenchWish {
-  const { values } = parseArgs({
-    args: [...words],
-    options: {
-      quick: { type: "boolean", default: false },
-      json: { type: "boolean", default: false },
-      "base-port": { type: "string", default: String(defaultBasePort) },
-      only: { type: "string" },
-      tls: { type: "boolean", default: false },
-      processes: { type: "string", default: "1" },
-      idle: { type: "string", default: "0" },
-      megabytes: { type: "string", default: "0" },
-    },
+function benchOptions(parts: readonly string[]): BenchWish {
+  const flags = readFlags({
+    quick: false,
+    json: false,
+    "base-port": defaultBasePort,
+    only: "",
+    tls: false,
+    processes: "1",
+    idle: "0",
+    megabytes: "0",
   });
-  const processes = wholeNumberFlag("--processes", values.processes, 1, 16);
   return {
-    processes,
-    idle: wholeNumberFlag("--idle", values.idle, 0, 50_000),
-    megabytes: wholeNumberFlag("--megabytes", values.megabytes, 0, 4000),
-    quick: values.quick,
-    json: values.json,
-    tls: values.tls,
-    basePort: Number(values["base-port"]),
-    only: values.only === undefined ? undefined : new Set(values.only.split(",")),
+    ...flags,
+    processes: wholeNumberFlag("--processes", flags.processes, 1, 16),
+    idle: wholeNumberFlag("--idle", flags.idle, 0, 50_000),
+    megabytes: wholeNumberFlag("--megabytes", flags.megabytes, 0, 4000),
+    basePort: flags["base-port"],
+    only: chosenParts(flags.only, parts),
   };
 }

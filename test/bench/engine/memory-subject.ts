@@ -2,8 +2,8 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import { LRUCache } from "lru-cache";
-import type { Abilities } from "./serve.js";
 import { ShardedEngine, setRequest, shardOf } from "./sharded-engine.js";
+import type { SubjectApi } from "./subject.js";
 import { keyLength, keyText, valueFor, valueLength, writeKey } from "./workload.js";
 
 const ttlMs = 24 * 3_600_000;
@@ -16,7 +16,7 @@ type Holder = {
 };
 
 /** The commands of the holder `kind`: `baseline`, then `fill` up to a number of items. */
-export function memorySubject(kind: string, itemsMax: number): Abilities {
+export function memorySubject(kind: string, itemsMax: number): SubjectApi {
   let holder: Holder | undefined;
   let filled = 0;
   return {

@@ -4,7 +4,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { say } from "../../support/command-line.js";
 import { CachePeer, type PeerName, peerVersion } from "./cache-peers.js";
-import { Subject } from "./subject.js";
+import { startSubject } from "./subject.js";
 
 /** One holder's figures. */
 export type MemoryFigures = {
@@ -48,10 +48,10 @@ export async function measureMemory(items: number, basePort: number): Promise<Me
 
 async function measureSubject(kind: string, counts: readonly number[]): Promise<MemoryFigures> {
   say(`memory: ${kind}`);
-  await using subject = await Subject.start("memory", kind, String(counts.at(-1)));
-  const baseline = await subject.ask<number>("baseline");
+  await using subject = await startSubject("memory", kind, String(counts.at(-1)));
+  const baseline = await subject.call("baseline", 0);
   const resident: number[] = [];
-  for (const count of counts) resident.push(await subject.ask<number>("fill", count));
+  for (const count of counts) resident.push(await subject.call("fill", count));
   return figuresOf(counts, resident, baseline);
 }
 

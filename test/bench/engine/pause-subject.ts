@@ -6,7 +6,6 @@ import type { ShardTime } from "../../../src/model/ids.js";
 import { defaultNamespaceConfig } from "../../../src/model/namespace-config.js";
 import { evictionsOf } from "../../../src/model/statistics/namespace-stats.js";
 import { type LoadResult, runLoad } from "./event-loop.js";
-import type { Abilities } from "./serve.js";
 import {
   ShardedEngine,
   setRequest,
@@ -14,6 +13,7 @@ import {
   shardOf,
   tagInvalidation,
 } from "./sharded-engine.js";
+import type { SubjectApi } from "./subject.js";
 import { keyLength, valueLength, writeKey } from "./workload.js";
 
 /** Requests a second of the mixed load. */
@@ -54,12 +54,12 @@ export type SwitchResult = LoadResult & {
 const nothing = () => undefined;
 
 /** A process that does no work but to keep an eye on its event loop. */
-export function idleSubject(): Abilities {
+export function idleSubject(): SubjectApi {
   return { run: (ms) => runLoad({ ms, perSecond: 0, request: nothing, tick: nothing }) };
 }
 
 /** A node that is as full as its budget allows. */
-export function pauseSubject(items: number): Abilities {
+export function pauseSubject(items: number): SubjectApi {
   const load = new MixedLoad(items, items * footprint());
   return {
     fill: () => load.fill(),
@@ -185,7 +185,7 @@ class MixedLoad {
 }
 
 /** A node with `items` that stay and as many that expire at one moment. */
-export function surgeSubject(items: number): Abilities {
+export function surgeSubject(items: number): SubjectApi {
   const node = new ShardedEngine(16 * 2 ** 30);
   const key = new Uint8Array(keyLength);
   const value = new Uint8Array(valueLength);

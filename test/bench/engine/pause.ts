@@ -6,7 +6,7 @@ import { median, rounded } from "../../support/samples.js";
 import type { LoadResult } from "./event-loop.js";
 import type { Pause } from "./lateness.js";
 import type { MixedResult, SurgeResult, SwitchResult } from "./pause-subject.js";
-import { Subject } from "./subject.js";
+import { startSubject } from "./subject.js";
 
 /** Something that was done once, and the pauses meanwhile. */
 type Beside<Result> = Result & { readonly controlPause: Pause };
@@ -33,18 +33,15 @@ const switchMs = 3000;
 /** Mixed load on a full cache, as often as time allows. */
 export async function measurePauses(wish: PauseWish, budget: TimeBudget): Promise<PauseResult> {
   const { items, runs, runMs } = wish;
-  await using control = await Subject.start("idle");
-  await using node = await Subject.start("pause", "", String(items));
+  await using control = await startSubject<LoadResult>("idle");
+  await using node = await startSubject<MixedResult>("pause", "", String(items));
   say(`pauses: filling the budget with ${items} items`);
-  await node.ask("fill");
+  await node.call("fill", 0);
   const mixed: MixedResult[] = [];
   const idle: LoadResult[] = [];
   for (let run = 1; run <= runs && (run === 1 || budget.fits(runMs)); run++) {
     say(`pauses: run ${run} of ${runs}`);
-    const [busy, rest] = await Promise.all([
-      node.ask<MixedResult>("run", runMs),
-      control.ask<LoadResult>("run", runMs),
-    ]);
+    const [busy, rest] = await Promise.all([node.call("run", runMs), control.call("run", runMs)]);
     mixed.push(busy);
     idle.push(rest);
   }
@@ -59,17 +56,17 @@ export async function measurePauses(wish: PauseWish, budget: TimeBudget): Promis
 
 /** So many items that expire at one moment, and a change of the policy with as many present. */
 export async function measureSurge(items: number): Promise<SurgeFigures> {
-  await using control = await Subject.start("idle");
-  await using node = await Subject.start("surge", "", String(items));
+  await using control = await startSubject<LoadResult>("idle");
+  await using node = await startSubject<unknown>("surge", "", String(items));
   const beside = async <Result>(name: string, ms: number): Promise<Beside<Result>> => {
     const [result, idle] = await Promise.all([
-      node.ask<Result>(name, ms),
-      control.ask<LoadResult>("run", ms),
+      node.call(name, ms) as Promise<Result>,
+      control.call("run", ms),
     ]);
     return { ...result, controlPause: idle.pause };
   };
   say(`pauses: ${items} items expire at one moment`);
-  await node.ask("fill");
+  await node.call("fill", 0);
   const expiry = await beside<SurgeResult>("expire", surgeMs);
   say(`pauses: another policy for ${items} items`);
   const policySwitch = await beside<SwitchResult>("switchPolicy", switchMs);

@@ -5,8 +5,8 @@
 import { readFileSync } from "node:fs";
 import { LRUCache } from "lru-cache";
 import { Random } from "../../../src/base/random.js";
-import type { Abilities } from "./serve.js";
 import { ShardedEngine, setRequest, shardOf } from "./sharded-engine.js";
+import type { SubjectApi } from "./subject.js";
 import { keyLength, keyText, textAt, valueFor, valueLength, writeKey } from "./workload.js";
 
 const ttlMs = 3_600_000;
@@ -14,7 +14,7 @@ const budgetBytes = 4 * 2 ** 30;
 /**
  * The commands of the holder `kind`: rounds of so many requests, answered with requests a second.
  */
-export function speedSubject(kind: string, items: number): Abilities {
+export function speedSubject(kind: string, items: number): SubjectApi {
   const random = new Random(1);
   switch (kind) {
     case "holdfast":
@@ -41,7 +41,7 @@ function keyLog(count: number, items: number, random: Random): Buffer {
   return log;
 }
 
-function holdfast(items: number, random: Random): Abilities {
+function holdfast(items: number, random: Random): SubjectApi {
   const node = new ShardedEngine(budgetBytes);
   const key = new Uint8Array(keyLength);
   const value = new Uint8Array(valueLength);
@@ -99,7 +99,7 @@ function textual(
   random: Random,
   holder: Textual,
   put: (key: string, value: Buffer) => void,
-): Abilities {
+): SubjectApi {
   // The texts that the holder has: their hashes are known, and equality is found by identity.
   const keys = Array.from({ length: items }, (_, n) => keyText(n));
   for (let n = 0; n < items; n++) put(keys[n] as string, valueFor(n));

@@ -3,7 +3,7 @@
 
 import { say, type TimeBudget } from "../../support/command-line.js";
 import { median } from "../../support/samples.js";
-import { Subject } from "./subject.js";
+import { startSubject } from "./subject.js";
 
 /** Requests a second; medians of alternating runs. */
 export type Rates = {
@@ -34,15 +34,15 @@ export type SpeedWish = {
 export async function measureSpeed(wish: SpeedWish, budget: TimeBudget): Promise<SpeedResult> {
   const { items, runs, requests } = wish;
   say(`speed: filling three holders with ${items} items`);
-  await using holdfast = await Subject.start("speed", "holdfast", String(items));
-  await using map = await Subject.start("speed", "map", String(items));
-  await using lruCache = await Subject.start("speed", "lru-cache", String(items));
+  await using holdfast = await startSubject("speed", "holdfast", String(items));
+  await using map = await startSubject("speed", "map", String(items));
+  await using lruCache = await startSubject("speed", "lru-cache", String(items));
   const round = async (withStrings: string, fromBytes: string) => ({
-    holdfast: await holdfast.ask<number>(withStrings, requests),
-    map: await map.ask<number>(withStrings, requests),
-    lruCache: await lruCache.ask<number>(withStrings, requests),
-    mapFromBytes: await map.ask<number>(fromBytes, requests),
-    lruCacheFromBytes: await lruCache.ask<number>(fromBytes, requests),
+    holdfast: await holdfast.call(withStrings, requests),
+    map: await map.call(withStrings, requests),
+    lruCache: await lruCache.call(withStrings, requests),
+    mapFromBytes: await map.call(fromBytes, requests),
+    lruCacheFromBytes: await lruCache.call(fromBytes, requests),
   });
   const gets: Rates[] = [];
   const sets: Rates[] = [];

@@ -1,13 +1,14 @@
 // The program of every child process of bench:engine; its words say what it holds and how much.
 
+import { serve } from "../../support/subprocess.js";
 import { memorySubject } from "./memory-subject.js";
 import { idleSubject, pauseSubject, surgeSubject } from "./pause-subject.js";
-import { type Abilities, serve } from "./serve.js";
 import { speedSubject } from "./speed-subject.js";
+import type { SubjectApi } from "./subject.js";
 
 const [role, kind = "", size = "0"] = process.argv.slice(2);
 
-function abilitiesOf(items: number): Abilities {
+function handlersOf(items: number): SubjectApi {
   switch (role) {
     case "memory":
       return memorySubject(kind, items);
@@ -24,4 +25,4 @@ function abilitiesOf(items: number): Abilities {
   }
 }
 
-serve(abilitiesOf(Number(size)));
+serve(handlersOf(Number(size)));

@@ -1,11 +1,11 @@
 // One application process of bench:hotkey and demo:hotkey. It reads as it is told: from Holdfast,
 // with or without its clients' help, or from Redis Cluster with ioredis.
 
-import { join } from "node:path";
+import { resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { Cluster } from "ioredis";
 import type { CacheClient, connect } from "../../../src/sdk/index.js";
-import { home } from "../../support/machine.js";
+import { serve } from "../../support/subprocess.js";
 
 /** Whom to ask: `helping` and `plain` are Holdfast's client with hot keys on and off. */
 export type HotSubject = "helping" | "plain" | "redis";
@@ -50,7 +50,7 @@ type Read = (key: string) => Promise<unknown>;
 
 async function holdfast(endpoints: string, hotKeys: boolean): Promise<CacheClient> {
   // As it is published, like the peer.
-  const sdk = (await import(join(home, "dist/src/sdk/index.js"))) as { connect: typeof connect };
+  const sdk = (await import(resolve("dist/src/sdk/index.js"))) as { connect: typeof connect };
   return sdk.connect({ endpoints: endpoints.split(","), hotKeys, timeoutMs: patienceMs });
 }
 
@@ -131,12 +131,6 @@ async function run(task: HotTask): Promise<HotOutcome> {
   return { reads, errors, besideMs, toldMs };
 }
 
-process.on("message", (message: HotTask | { readonly fill: readonly string[] }) => {
-  const work = "fill" in message ? fill(message.fill) : run(message);
-  // A failure ends the process, which the benchmark notices.
-  void work.then((outcome) => process.send?.(outcome ?? { filled: true }));
-});
-
 let areOthersThere = false;
 
 /** Writes these keys into all caches, and the others at the first time. */
@@ -168,5 +162,6 @@ async function patiently<T>(mayTry: () => boolean, act: () => Promise<T>): Promi
   }
 }
 
-process.on("disconnect", () => process.exit(0));
-process.send?.({ ready: true });
+export type HotApi = { readonly run: typeof run; readonly fill: typeof fill };
+
+serve({ run, fill });

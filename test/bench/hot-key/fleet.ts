@@ -1,15 +1,15 @@
 // The shared part of bench:hotkey and demo:hotkey: three nodes, Redis Cluster beside them where it
 // is installed, and eight application processes that all read what they are told.
 
-import { type ChildProcess, fork } from "node:child_process";
 import { join } from "node:path";
-import { buildSync } from "esbuild";
+import { builtProgram } from "../../../jepsen-like/pool/worker-program.js";
 import { BenchCluster } from "../../support/cluster.js";
 import { say } from "../../support/command-line.js";
 import { home, processorUsOfThreads } from "../../support/machine.js";
 import { RedisCluster } from "../../support/redis-cluster.js";
 import { redisVersion } from "../../support/redis-server.js";
-import type { HotOutcome, HotSubject, HotTargets, HotTask } from "./client.js";
+import { Subprocess } from "../../support/subprocess.js";
+import type { HotApi, HotOutcome, HotSubject, HotTargets, HotTask } from "./client.js";
 
 const clients = 8;
 const nodes = 3;
@@ -26,13 +26,13 @@ export type FleetOutcome = Omit<HotOutcome, "toldMs"> & {
 export class HotFleet implements AsyncDisposable {
   readonly cluster: BenchCluster;
   readonly redis: RedisCluster | undefined;
-  readonly #children: readonly ChildProcess[];
+  readonly #children: readonly Subprocess<HotApi>[];
   #keys = 0;
 
   private constructor(
     cluster: BenchCluster,
     redis: RedisCluster | undefined,
-    children: readonly ChildProcess[],
+    children: readonly Subprocess<HotApi>[],
   ) {
     this.cluster = cluster;
     this.redis = redis;
@@ -47,25 +47,13 @@ export class HotFleet implements AsyncDisposable {
     const redis = isThere ? await RedisCluster.start(basePort + redisOffset) : undefined;
     const redisPorts = redis?.masters.map(({ port }) => port) ?? [];
     const targets: HotTargets = { holdfast: cluster.addresses.join(","), redisPorts };
-    const program = join(home, "node_modules/.cache/hot-key-client.js");
     // Compiled once: eight processes that each compile it would take the machine half a minute.
-    buildSync({
-      entryPoints: [join(home, "test/bench/hot-key/client.ts")],
-      outfile: program,
-      bundle: true,
-      platform: "node",
-      format: "esm",
-      packages: "external",
-      logLevel: "warning",
-      define: { "import.meta.url": JSON.stringify(`file://${home}/test/support/machine.js`) },
-    });
-    const children = Array.from({ length: clients }, () => {
-      return fork(program, [JSON.stringify(targets)], { execArgv: [] });
-    });
-    const fleet = new HotFleet(cluster, redis, children);
-    process.once("exit", () => fleet.#kill());
-    await Promise.all(children.map(messageOf));
-    return fleet;
+    const program = await builtProgram(join(home, "test/bench/hot-key/client.ts"));
+    const args = [JSON.stringify(targets)];
+    const children = Array.from({ length: clients }, () =>
+      Subprocess.start<HotApi>(program, { args }),
+    );
+    return new HotFleet(cluster, redis, await Promise.all(children));
   }
 
   /** The servers' processes that a subject uses. */
@@ -79,11 +67,7 @@ export class HotFleet implements AsyncDisposable {
     const hot = `{page-${++this.#keys}}`;
     const beside = `${hot}:`;
     const keys = [hot, ...Array.from({ length: 100 }, (_, at) => `${beside}${at}`)];
-    const [first] = this.#children;
-    if (first === undefined) throw new Error("unreachable: there are clients");
-    const filled = messageOf(first);
-    first.send({ fill: keys });
-    await filled;
+    await this.#children[0]?.call("fill", keys);
     return { hot, beside };
   }
 
@@ -92,13 +76,7 @@ export class HotFleet implements AsyncDisposable {
     const pids = this.pidsOf(task.subject);
     const before = pids.map(processorUsOfThreads);
     const each = { ...task, perSecond: task.perSecond / clients };
-    const outcomes = await Promise.all(
-      this.#children.map(async (child) => {
-        const answer = messageOf(child);
-        child.send(each);
-        return (await answer) as HotOutcome;
-      }),
-    );
+    const outcomes = await Promise.all(this.#children.map((child) => child.call("run", each)));
     const serverUs = pids.map((pid, at) => processorUsOfThreads(pid) - (before[at] ?? 0));
     const noticeMs = outcomes.flatMap(({ toldMs }) => toldMs ?? []);
     return {
@@ -111,24 +89,8 @@ export class HotFleet implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#kill();
+    await Promise.all(this.#children.map((child) => child[Symbol.asyncDispose]()));
     await this.redis?.[Symbol.asyncDispose]();
     await this.cluster[Symbol.asyncDispose]();
   }
-
-  #kill(): void {
-    for (const child of this.#children) child.kill("SIGKILL");
-  }
-}
-
-/** The next message of a process. @throws {Error} when it ends instead */
-function messageOf(child: ChildProcess): Promise<unknown> {
-  return new Promise((resolve, reject) => {
-    const onExit = (): void => reject(new Error("an application process has ended"));
-    child.once("exit", onExit);
-    child.once("message", (message) => {
-      child.off("exit", onExit);
-      resolve(message);
-    });
-  });
 }

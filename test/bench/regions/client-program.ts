@@ -4,17 +4,18 @@
 import "../../../src/server/engine-flags.js";
 import { setTimeout as delay } from "node:timers/promises";
 import { type CacheClient, connect, type NamespaceClient, text } from "../../../src/sdk/index.js";
+import { serve } from "../../support/subprocess.js";
 import { dialThrough } from "./far-dialing.js";
 
 /** Where the application runs. */
-export type Location = {
+type Location = {
   readonly region: string;
   readonly endpoints: readonly string[];
   readonly dials: readonly (readonly [number, number])[];
 };
 
 /** The requests of a parent. All keys are in the namespace `bench`. */
-export type Wishes = {
+type Requests = {
   readonly begin: Location;
   readonly write: { readonly keys: readonly string[]; readonly value: string };
   readonly read: { readonly keys: readonly string[]; readonly ms: number };
@@ -26,7 +27,7 @@ export type Wishes = {
   readonly count: { readonly keys: readonly string[]; readonly value: string };
 };
 
-export type Answers = {
+type Responses = {
   readonly begin: true;
   /** The keys whose write was acknowledged. */
   readonly write: readonly string[];
@@ -66,7 +67,11 @@ async function timed(work: () => Promise<unknown>): Promise<number> {
   return performance.now() - begunAt;
 }
 
-const does: { readonly [Name in keyof Wishes]: (wish: Wishes[Name]) => Promise<Answers[Name]> } = {
+export type RegionApi = {
+  readonly [Name in keyof Requests]: (request: Requests[Name]) => Promise<Responses[Name]>;
+};
+
+const handlers: RegionApi = {
   async begin({ region: own, endpoints, dials }) {
     region = own;
     dialThrough(new Map(dials));
@@ -151,10 +156,4 @@ const does: { readonly [Name in keyof Wishes]: (wish: Wishes[Name]) => Promise<A
   },
 };
 
-process.on("message", ({ id, name, wish }: { id: number; name: keyof Wishes; wish: never }) => {
-  does[name](wish).then(
-    (answer) => process.send?.({ id, answer }),
-    (error: unknown) => process.send?.({ id, error: String(error) }),
-  );
-});
-process.on("disconnect", () => process.exit(0));
+serve(handlers);

@@ -6,7 +6,11 @@ import { LinkProxy, type LinkShape } from "../../../jepsen-like/world/live/link-
 import { type CacheClient, connect } from "../../../src/sdk/index.js";
 import type { PlannedNode } from "../../../src/server/local/cluster-plan.js";
 import { ClusterLauncher } from "../../support/cluster-launcher.js";
-import { RegionClient } from "./region-client.js";
+import { Subprocess } from "../../support/subprocess.js";
+import type { RegionApi } from "./client-program.js";
+
+/** An application process in one region. */
+export type RegionClient = Subprocess<RegionApi> & { readonly region: string };
 
 /** Round trips between regions, in milliseconds. */
 const roundTrips: Readonly<Record<string, number>> = { "eu us": 80, "ap us": 110, "ap eu": 150 };
@@ -116,13 +120,31 @@ export class RegionCluster implements AsyncDisposable {
   async client(region: string): Promise<RegionClient> {
     const near = this.#launcher.programs.filter(({ id }) => this.regionOf(id) === region);
     const endpoints = near.map(({ address }) => address);
-    const client = await RegionClient.start({
+    const child = await Subprocess.start<RegionApi>("test/bench/regions/client-program.ts");
+    const client = Object.assign(child, { region });
+    await client.call("begin", {
       region,
       endpoints,
       dials: this.#dials.get(region) ?? [],
     });
     this.#clients.push(client);
     return client;
+  }
+
+  /** Creates the namespace that the applications use. */
+  async createNamespace(): Promise<void> {
+    const { admin } = this.operator;
+    const fields = { read_mode: "bounded", max_staleness_ms: "1000", write_concern: "insync" };
+    const { index } = await admin.createNamespace("bench", { ...fields, max_bytes: "16mb" });
+    await admin.waitEffective("bench", index);
+  }
+
+  /** Waits until a partitioned region rejects writes without delay. */
+  async untilRejecting(client: RegionClient): Promise<void> {
+    await this.until("a quick refusal", async () => {
+      const { times } = await client.call("tryWrites", { count: 3 });
+      return times.length === 3 && Math.max(...times) < 50;
+    });
   }
 
   /** Cuts a region off from all others, or connects it again. */
@@ -150,7 +172,7 @@ export class RegionCluster implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    for (const client of this.#clients) client.end();
+    for (const client of this.#clients) await client[Symbol.asyncDispose]();
     await this.operator.close();
     await this.#launcher[Symbol.asyncDispose]();
     for (const { proxy } of this.#links) proxy.close();

@@ -12,8 +12,7 @@ import {
 } from "../../support/command-line.js";
 import { holdfastVersion } from "../../support/machine.js";
 import { median, quantile, rounded } from "../../support/samples.js";
-import type { RegionClient } from "./region-client.js";
-import { oneWayMs, RegionCluster } from "./region-cluster.js";
+import { oneWayMs, type RegionClient, RegionCluster } from "./region-cluster.js";
 
 const full = { windows: 12, invalidations: 120, deletes: 300, refusals: 300 };
 const quick = { windows: 4, invalidations: 30, deletes: 60, refusals: 60 };
@@ -32,23 +31,15 @@ async function bench(wish: BenchWish, _budget: TimeBudget): Promise<BenchResult>
   const lone = { shards, regions: ["eu", "eu"], basePort: wish.basePort + secondOffset };
   await using single = await RegionCluster.start(lone);
   await world.settle(home);
-  for (const { operator } of [world, single]) {
-    const { index } = await operator.admin.createNamespace("bench", {
-      read_mode: "bounded",
-      max_staleness_ms: "1000",
-      write_concern: "insync",
-      max_bytes: "16mb",
-    });
-    await operator.admin.waitEffective("bench", index);
-  }
+  for (const cluster of [world, single]) await cluster.createNamespace();
   const [eu, us, ap] = [
     await world.client("eu"),
     await world.client("us"),
     await world.client("ap"),
   ];
   const alone = await single.client("eu");
-  await eu.ask("write", { keys, value: "v" });
-  await alone.ask("write", { keys, value: "v" });
+  await eu.call("write", { keys, value: "v" });
+  await alone.call("write", { keys, value: "v" });
 
   say("reads");
   const reads = await measureReads({ far: [us, ap], alone, writer: eu, windows: size.windows });
@@ -76,20 +67,20 @@ async function measureReads(parts: {
 }) {
   const { far, alone, writer, windows } = parts;
   // The first reads of a process still compile.
-  for (const client of [...far, alone]) await client.ask("read", { keys, ms: windowMs });
+  for (const client of [...far, alone]) await client.call("read", { keys, ms: windowMs });
   const [near, base]: [number[], number[]] = [[], []];
   let [local, all] = [0, 0];
   for (let turn = 0; turn < windows; turn++) {
     const changed = keys.slice(0, 20);
     for (const client of far) {
-      const reading = client.ask("read", { keys, ms: windowMs });
-      await writer.ask("write", { keys: changed, value: `v${turn}` });
+      const reading = client.call("read", { keys, ms: windowMs });
+      await writer.call("write", { keys: changed, value: `v${turn}` });
       const { times, local: answered, failed } = await reading;
       near.push(...times);
       local += answered;
       all += times.length + failed;
-      const compared = alone.ask("read", { keys, ms: windowMs });
-      await writer.ask("write", { keys: changed, value: `w${turn}` });
+      const compared = alone.call("read", { keys, ms: windowMs });
+      await writer.call("write", { keys: changed, value: `w${turn}` });
       base.push(...(await compared).times);
     }
   }
@@ -111,8 +102,8 @@ async function compareDeletes(eu: RegionClient, alone: RegionClient, count: numb
       ["eu", eu],
       ["alone", alone],
     ] as const) {
-      await client.ask("write", { keys: some, value: "v" });
-      times[name].push(...(await client.ask("remove", { keys: some })).times);
+      await client.call("write", { keys: some, value: "v" });
+      times[name].push(...(await client.call("remove", { keys: some })).times);
     }
   }
   return rounded(median(times.eu) / median(times.alone));
@@ -122,11 +113,11 @@ async function measureInvalidations(eu: RegionClient, far: readonly RegionClient
   const times: number[] = [];
   for (let turn = 0; turn < count; turn++) {
     const key = `told-${turn}`;
-    await eu.ask("write", { keys: [key], value: "v" });
+    await eu.call("write", { keys: [key], value: "v" });
     // Every region has it before it goes.
-    await Promise.all(far.map((client) => client.ask("count", { keys: [key], value: "v" })));
-    const gone = far.map((client) => client.ask("awaitMiss", { key }));
-    const { begunAt } = await eu.ask("remove", { keys: [key] });
+    await Promise.all(far.map((client) => client.call("count", { keys: [key], value: "v" })));
+    const gone = far.map((client) => client.call("awaitMiss", { key }));
+    const { begunAt } = await eu.call("remove", { keys: [key] });
     times.push(Math.max(...(await Promise.all(gone))) - begunAt);
   }
   const way = Math.max(...far.map(({ region }) => oneWayMs(home, region)));
@@ -137,12 +128,9 @@ async function measureInvalidations(eu: RegionClient, far: readonly RegionClient
 async function measureRefusals(world: RegionCluster, us: RegionClient, count: number) {
   world.setCut("us", true);
   const cutAt = performance.now();
-  await world.until("a quick refusal", async () => {
-    const { times } = await us.ask("tryWrites", { count: 3 });
-    return times.length === 3 && Math.max(...times) < 50;
-  });
+  await world.untilRejecting(us);
   const knownAfterMs = Math.round(performance.now() - cutAt);
-  const { times, stored } = await us.ask("tryWrites", { count });
+  const { times, stored } = await us.call("tryWrites", { count });
   world.setCut("us", false);
   return { p99: rounded(quantile(times, 0.99)), knownAfterMs, stored };
 }
@@ -150,11 +138,11 @@ async function measureRefusals(world: RegionCluster, us: RegionClient, count: nu
 async function loseHome(world: RegionCluster, eu: RegionClient, us: RegionClient) {
   await world.settle(home, "region");
   const wanted = Array.from({ length: 500 }, (_, at) => `kept-${at}`);
-  const acked = await eu.ask("write", { keys: wanted, value: "kept" });
+  const acked = await eu.call("write", { keys: wanted, value: "kept" });
   const killedAt = performance.timeOrigin + performance.now();
   world.kill(home);
-  const ms = (await us.ask("awaitWrites", { keys: oneOfEachShard() })) - killedAt;
-  const kept = await us.ask("count", { keys: acked, value: "kept" });
+  const ms = (await us.call("awaitWrites", { keys: oneOfEachShard() })) - killedAt;
+  const kept = await us.call("count", { keys: acked, value: "kept" });
   return { ms: Math.round(ms), lostAcked: acked.length - kept, acked: acked.length };
 }
 

@@ -1,6 +1,7 @@
 // The server of the bare gRPC stream echo: what a round trip costs when nothing is done with it.
 
 import { Server, ServerCredentials, type ServerDuplexStream } from "@grpc/grpc-js";
+import { serve } from "../../support/subprocess.js";
 
 const asIs = (bytes: Buffer): Buffer => bytes;
 
@@ -25,6 +26,5 @@ server.addService(definition, {
 });
 server.bindAsync(process.argv[2] ?? "", ServerCredentials.createInsecure(), (error) => {
   if (error !== null) throw error;
-  process.send?.("ready");
+  serve({});
 });
-process.on("disconnect", () => process.exit(0));

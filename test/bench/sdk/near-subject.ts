@@ -7,6 +7,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { LRUCache } from "lru-cache";
 import type { connect } from "../../../src/sdk/index.js";
 import { home } from "../../support/machine.js";
+import { serve } from "../../support/subprocess.js";
 
 /** The clients that a process holds. */
 export type NearSubjectKind = "near" | "lru-cache";
@@ -84,7 +85,6 @@ async function run(subject: Subject, { ms, awaited }: NearLoad): Promise<NearRes
 
 const [kind, address = ""] = process.argv.slice(2);
 const subject = kind === "near" ? await near(address) : lruCache();
-process.on("message", async (load: NearLoad) => {
-  process.send?.(await run(subject, load));
-});
-process.send?.("ready");
+serve({ run: (load: NearLoad) => run(subject, load) });
+
+export type NearApi = { readonly run: (load: NearLoad) => NearResult };

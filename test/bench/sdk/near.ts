@@ -3,8 +3,9 @@
 import { BenchCluster } from "../../support/cluster.js";
 import { type BenchWish, say, type TimeBudget } from "../../support/command-line.js";
 import { median, rounded } from "../../support/samples.js";
-import type { NearLoad, NearResult, NearSubjectKind } from "./near-subject.js";
-import { SubjectProcess, Together } from "./process.js";
+import { Subprocess } from "../../support/subprocess.js";
+import type { NearApi, NearLoad, NearSubjectKind } from "./near-subject.js";
+import { Together } from "./process.js";
 
 /** A reader, and the result of each of its runs. */
 export type NearRow = {
@@ -26,10 +27,12 @@ export async function measureNear(
   const { index } = await admin.setNamespace("default", { near_max_ttl_ms: "1h" });
   await admin.waitEffective("default", index);
   await using subjects = new Together();
-  const rows: [SubjectProcess, NearRow][] = [];
+  const rows: [Subprocess<NearApi>, NearRow][] = [];
   for (const kind of ["near", "lru-cache"] as const) {
     const program = "test/bench/sdk/near-subject.ts";
-    const subject = await SubjectProcess.start(kind, cluster.addresses[0] ?? "", program);
+    const subject = await Subprocess.start<NearApi>(program, {
+      args: [kind, cluster.addresses[0] ?? ""],
+    });
     subjects.use(subject);
     for (const awaited of [false, true]) rows.push([subject, { kind, awaited, runs: [] }]);
   }
@@ -37,7 +40,7 @@ export async function measureNear(
     if (!budget.fits(ms * rows.length)) break;
     for (const [subject, { awaited, runs: results }] of rows) {
       const load: NearLoad = { ms, awaited };
-      const { opsPerSecond } = await subject.run<NearLoad, NearResult>(load);
+      const { opsPerSecond } = await subject.call("run", load);
       if (round > 0) results.push(opsPerSecond);
     }
   }

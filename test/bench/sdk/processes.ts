@@ -18,7 +18,7 @@ import {
 } from "../../support/command-line.js";
 import { holdfastVersion, home } from "../../support/machine.js";
 import { median, rounded } from "../../support/samples.js";
-import { SubjectProcess, Together } from "./process.js";
+import { type SubjectProcess, startSubject, Together } from "./process.js";
 import type { Load } from "./subject.js";
 
 const inFlight = 512;
@@ -51,14 +51,14 @@ class Side implements AsyncDisposable {
     const side = new Side(program);
     await untilWhole(address, processes);
     for (let at = 0; at < applications; at++) {
-      side.applications.push(await SubjectProcess.start("holdfast", address));
+      side.applications.push(await startSubject("holdfast", address));
     }
     return side;
   }
 
   /** Operations a second of all applications together. */
   async run(load: Load): Promise<number> {
-    const results = await Promise.all(this.applications.map((one) => one.run(load)));
+    const results = await Promise.all(this.applications.map((one) => one.call("run", load)));
     return results.reduce((sum, { opsPerSecond }) => sum + opsPerSecond, 0);
   }
 

@@ -4,8 +4,6 @@
 // it comes first. `--only gets,sets,near`; `--tls` measures what TLS and credentials cost instead,
 // and `--processes N` what several nodes on one machine gain.
 
-import { type ChildProcess, fork } from "node:child_process";
-import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { BenchCluster } from "../../support/cluster.js";
@@ -18,8 +16,9 @@ import {
 } from "../../support/command-line.js";
 import { holdfastVersion, home, processorUsOfThreads } from "../../support/machine.js";
 import { RedisProcess, redisVersion } from "../../support/redis-server.js";
+import { Subprocess } from "../../support/subprocess.js";
 import { measureNear, nearRatio } from "./near.js";
-import { SubjectProcess, Together } from "./process.js";
+import { type SubjectProcess, startSubject, Together } from "./process.js";
 import { benchProcesses } from "./processes.js";
 import { cpuRatiosOf, type Row, ratiosOf, reportText, targets } from "./report.js";
 import type { Load, SubjectKind } from "./subject.js";
@@ -71,7 +70,7 @@ async function measureGets(wish: BenchWish, hasRedis: boolean, budget: TimeBudge
   await evictNothing(cluster);
   await using subjects = new Together();
   const echoAddress = `127.0.0.1:${wish.basePort + echoOffset}`;
-  subjects.use(await startEcho(echoAddress));
+  subjects.use(await Subprocess.start("test/bench/sdk/echo.ts", { args: [echoAddress] }));
   const redisPort = wish.basePort + redisOffset;
   const redisPids: number[] = [];
   if (hasRedis) redisPids.push(subjects.use(await RedisProcess.start({ port: redisPort })).pid);
@@ -82,7 +81,7 @@ async function measureGets(wish: BenchWish, hasRedis: boolean, budget: TimeBudge
     return { kind, load: { operation, inFlight, ms }, runs: [], servers, processorUs: [] };
   };
   const add = async (kind: SubjectKind, address: string, depths: readonly number[]) => {
-    const subject = subjects.use(await SubjectProcess.start(kind, address));
+    const subject = subjects.use(await startSubject(kind, address));
     for (const inFlight of depths) rows.push([subject, row(kind, "get", inFlight)]);
     return subject;
   };
@@ -111,7 +110,7 @@ async function measureSets(wish: BenchWish, hasRedis: boolean, budget: TimeBudge
   const nodes = pidsOf(cluster, ["n1", "n2"]);
   const rows: [SubjectProcess, Row][] = [];
   const add = async (kind: SubjectKind, address: string) => {
-    const subject = subjects.use(await SubjectProcess.start(kind, address));
+    const subject = subjects.use(await startSubject(kind, address));
     const ms = wish.quick ? quick.ms : full.ms;
     const servers = kind === "holdfast" ? nodes : redisPids;
     for (const [operation, inFlight] of writes) {
@@ -157,7 +156,7 @@ async function alternate(
     if (!budget.fits(ms * rows.length)) break;
     for (const [subject, row] of rows) {
       if (round > 0) await measure(subject, row);
-      else await subject.run({ ...row.load, ms: warmUpMs });
+      else await subject.call("run", { ...row.load, ms: warmUpMs });
     }
   }
   return rows.map(([, row]) => row);
@@ -166,27 +165,12 @@ async function alternate(
 async function measure(subject: SubjectProcess, row: Row): Promise<void> {
   const pids = [...row.servers, subject.pid];
   const before = pids.map(processorUsOfThreads);
-  const result = await subject.run(row.load);
+  const result = await subject.call("run", row.load);
   const operations = (result.opsPerSecond * row.load.ms) / 1000;
   row.runs.push(result);
   row.processorUs.push(
     pids.map((pid, at) => (processorUsOfThreads(pid) - (before[at] ?? 0)) / operations),
   );
-}
-
-/** Starts the echo's server in a process of its own. */
-async function startEcho(address: string): Promise<AsyncDisposable> {
-  const child: ChildProcess = fork(join(home, "test/bench/sdk/echo.ts"), [address], {
-    execArgv: ["--import", "tsx"],
-  });
-  await once(child, "message");
-  return {
-    [Symbol.asyncDispose]: async () => {
-      const ended = once(child, "exit");
-      child.kill("SIGKILL");
-      await ended;
-    },
-  };
 }
 
 runBench("bench:sdk", bench, ["gets", "sets", "near"]);

@@ -8,6 +8,7 @@ import { Redis } from "ioredis";
 import type { connect } from "../../../src/sdk/index.js";
 import { home } from "../../support/machine.js";
 import { median } from "../../support/samples.js";
+import { serve } from "../../support/subprocess.js";
 
 /** The kinds of clients that a process may hold. */
 export type SubjectKind = "holdfast" | "ioredis" | "ioredis-auto-pipelining" | "echo";
@@ -150,10 +151,7 @@ async function main(kind: SubjectKind, address: string): Promise<void> {
       await Promise.all(keys.slice(from, from + 500).map(subject.set));
     }
   }
-  process.on("message", async (load: Load) => {
-    process.send?.(await run(subject, load));
-  });
-  process.send?.("ready");
+  serve({ run: (load: Load) => run(subject, load) });
 }
 
 const [kind, address = ""] = process.argv.slice(2);

@@ -11,7 +11,7 @@ import {
 } from "../../support/command-line.js";
 import { holdfastVersion, processorUsOfThreads } from "../../support/machine.js";
 import { median, rounded } from "../../support/samples.js";
-import { SubjectProcess, Together } from "./process.js";
+import { type SubjectProcess, startSubject, Together } from "./process.js";
 import type { Load } from "./subject.js";
 
 /** TLS may cost a quarter of the gets per second with 512 in flight. */
@@ -30,7 +30,7 @@ type Measurement = { readonly ops: number; readonly cpuUs: number };
 /** Makes load and tells operations a second, and the processor time of one at both ends. */
 async function measured({ client, pids }: Side, load: Load): Promise<Measurement> {
   const before = pids.map((pid) => processorUsOfThreads(pid) ?? 0);
-  const { opsPerSecond: ops } = await client.run(load);
+  const { opsPerSecond: ops } = await client.call("run", load);
   const spent = pids.map((pid, at) => (processorUsOfThreads(pid) ?? 0) - (before[at] ?? 0));
   const operations = (ops * load.ms) / 1000;
   return { ops, cpuUs: spent.reduce((sum, one) => sum + one, 0) / operations };
@@ -48,7 +48,7 @@ export async function benchTls(
     const cluster = all.use(await BenchCluster.start({ nodes: 1, basePort, secure, leaseMs }));
     const env = secure ? await cluster.environment() : {};
     const [address = ""] = cluster.addresses;
-    const client = all.use(await SubjectProcess.start("holdfast", address, undefined, env));
+    const client = all.use(await startSubject("holdfast", address, env));
     return { client, pids: [client.pid, cluster.program("n1").pid ?? 0] };
   };
   const [plain, secure] = [await start(false), await start(true)];

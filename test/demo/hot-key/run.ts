@@ -4,11 +4,10 @@
 
 import { writeFileSync } from "node:fs";
 import { resolve } from "node:path";
-import { parseArgs } from "node:util";
 import { table } from "../../../cli/output/table.js";
 import type { HotSubject } from "../../bench/hot-key/client.js";
 import { HotFleet } from "../../bench/hot-key/fleet.js";
-import { say } from "../../support/command-line.js";
+import { readFlags, runMain, say } from "../../support/command-line.js";
 import { processorUsOfThreads } from "../../support/machine.js";
 import { rounded } from "../../support/samples.js";
 import { type Panel, pageOf } from "./page.js";
@@ -72,20 +71,13 @@ async function panelOf(fleet: HotFleet, subject: HotSubject, isQuick: boolean): 
 }
 
 async function main(): Promise<void> {
-  const { values } = parseArgs({
-    options: {
-      json: { type: "boolean", default: false },
-      quick: { type: "boolean", default: false },
-      html: { type: "string", default: "hotkey.html" },
-      "base-port": { type: "string", default: "9701" },
-    },
-  });
-  await using fleet = await HotFleet.start(Number(values["base-port"]));
+  const flags = readFlags({ json: false, quick: false, html: "hotkey.html", "base-port": 9701 });
+  await using fleet = await HotFleet.start(flags["base-port"]);
   const subjects: readonly HotSubject[] =
     fleet.redis === undefined ? ["plain", "helping"] : ["plain", "helping", "redis"];
   const panels: Panel[] = [];
-  for (const subject of subjects) panels.push(await panelOf(fleet, subject, values.quick));
-  const file = resolve(values.html);
+  for (const subject of subjects) panels.push(await panelOf(fleet, subject, flags.quick));
+  const file = resolve(flags.html);
   writeFileSync(file, pageOf(panels, perSecond));
   const right = (head: string) => ({ head, align: "right" }) as const;
   const rows = panels.map((one) => [
@@ -96,13 +88,7 @@ async function main(): Promise<void> {
   ]);
   const heads = ["SERVERS' µs PER READ", "MOST LOADED TO MEAN", "FOUND AFTER, ms"].map(right);
   const text = `${table([{ head: "" }, ...heads], rows)}\n\nthe same as a picture: ${file}\n`;
-  process.stdout.write(values.json ? `${JSON.stringify({ panels, file })}\n` : text);
+  process.stdout.write(flags.json ? `${JSON.stringify({ panels, file })}\n` : text);
 }
 
-main().then(
-  () => process.exit(0),
-  (error: unknown) => {
-    process.stderr.write(`demo:hotkey: ${error instanceof Error ? error.stack : String(error)}\n`);
-    process.exit(1);
-  },
-);
+runMain("demo:hotkey", main);

@@ -4,11 +4,11 @@
 
 import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { setTimeout as delay } from "node:timers/promises";
-import { parseArgs, promisify } from "node:util";
+import { promisify } from "node:util";
 import type { Redis } from "ioredis";
 import { importsOf } from "../../../src/importer/index.js";
 import { BenchCluster } from "../../support/cluster.js";
-import { say } from "../../support/command-line.js";
+import { readFlags, runMain, say } from "../../support/command-line.js";
 import { firstLineOf } from "../../support/machine.js";
 import { RedisProcess } from "../../support/redis-server.js";
 import { rounded } from "../../support/samples.js";
@@ -32,18 +32,16 @@ type Stage = {
   readonly slowestMs: number;
 };
 
-const { values: wish } = parseArgs({
-  options: {
-    json: { type: "boolean", default: false },
-    server: { type: "string", default: "redis-server" },
-    rows: { type: "string", default: "20000" },
-    nodes: { type: "string", default: "3" },
-    kill: { type: "boolean", default: false },
-    lease: { type: "string" },
-    "base-port": { type: "string", default: "9801" },
-  },
+const flags = readFlags({
+  json: false,
+  server: "redis-server",
+  rows: 20000,
+  nodes: 3,
+  kill: false,
+  lease: 0,
+  "base-port": 9801,
 });
-const basePort = Number(wish["base-port"]);
+const basePort = flags["base-port"];
 const oldPort = basePort + 190;
 const children: ChildProcess[] = [];
 
@@ -54,7 +52,7 @@ function start(program: string, words: readonly string[]): ChildProcess {
 }
 
 class Move {
-  readonly shop = new Shop(Number(wish.rows));
+  readonly shop = new Shop(flags.rows);
   readonly stages: Stage[] = [];
   readonly #cluster: BenchCluster;
   readonly #instances: Instance[] = [];
@@ -147,13 +145,13 @@ async function play(cluster: BenchCluster, old: Redis) {
     await delay(4000);
     await move.untilCopied(importer);
   };
-  if (wish.kill) await move.stage("importer killed", replace);
+  if (flags.kill) await move.stage("importer killed", replace);
   const turns = { switchMs: 0, backMs: 0 };
   await move.stage("switch", async () => {
     turns.switchMs = await move.turn("switch");
   });
   await move.stage("cluster alone", () => delay(5000));
-  if (wish.kill) await move.stage("importer killed again", replace);
+  if (flags.kill) await move.stage("importer killed again", replace);
   await move.stage("back", async () => {
     turns.backMs = await move.turn("back");
   });
@@ -166,18 +164,15 @@ async function play(cluster: BenchCluster, old: Redis) {
 
 async function main(): Promise<void> {
   process.once("exit", () => children.map((child) => child.kill("SIGKILL")));
-  for (const signal of ["SIGINT", "SIGTERM"] as const) {
-    process.once(signal, () => process.exit(signal === "SIGINT" ? 130 : 143));
-  }
-  const server = /^.* v=\S+/.exec(firstLineOf(wish.server, ["--version"]) ?? "")?.[0];
+  const server = /^.* v=\S+/.exec(firstLineOf(flags.server, ["--version"]) ?? "")?.[0];
   if (server === undefined) {
-    process.stderr.write(`demo:move-in: needs ${wish.server}; --server names another program\n`);
+    process.stderr.write(`demo:move-in: needs ${flags.server}; --server names another program\n`);
     process.exit(exitCodes.skipped);
   }
-  await using redis = await RedisProcess.start({ port: oldPort, program: wish.server });
-  const leaseMs = wish.lease === undefined ? undefined : Number(wish.lease);
+  await using redis = await RedisProcess.start({ port: oldPort, program: flags.server });
+  const leaseMs = flags.lease || undefined;
   await using cluster = await BenchCluster.start({
-    nodes: Number(wish.nodes),
+    nodes: flags.nodes,
     shards: 12,
     basePort,
     leaseMs,
@@ -201,20 +196,14 @@ async function main(): Promise<void> {
   const { reads, writes, errors } = tally;
   const record = { server, stages: move.stages, reads, writes, errors, ...facts };
   const result = { ...record, wrong, hitRatioDrop, loadsAtOrigin };
-  if (wish.json) process.stdout.write(`${JSON.stringify(result)}\n`);
+  if (flags.json) process.stdout.write(`${JSON.stringify(result)}\n`);
   const isHerd =
     loadsAtOrigin.perThousandReadsMost > herdMax * loadsAtOrigin.perThousandReadsBefore;
   process.exitCode = verdictOf({
     isCorrect: wrong === 0,
-    isDisrupted: !wish.kill && errors > 0,
+    isDisrupted: !flags.kill && errors > 0,
     meetsTargets: hitRatioDrop <= dropMax && !isHerd,
   }).code;
 }
 
-main().then(
-  () => process.exit(),
-  (error: unknown) => {
-    process.stderr.write(`demo:move-in: ${error instanceof Error ? error.stack : String(error)}\n`);
-    process.exit(1);
-  },
-);
+runMain("demo:move-in", main);

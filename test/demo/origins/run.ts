@@ -5,9 +5,8 @@
 // gets counters later?
 
 import { setTimeout as delay } from "node:timers/promises";
-import { parseArgs } from "node:util";
 import { noPostgres, postgresPrograms } from "../../origin/own-postgres.js";
-import { say } from "../../support/command-line.js";
+import { chosenParts, readFlags, runMain, say } from "../../support/command-line.js";
 import { quantile, rounded } from "../../support/samples.js";
 import { exitCodes, verdictOf } from "../verdict.js";
 import { lateCounters } from "./late-counters.js";
@@ -76,32 +75,25 @@ async function bulk(scene: Scene, rows: number) {
 }
 
 async function main(): Promise<void> {
-  for (const signal of ["SIGINT", "SIGTERM"] as const) {
-    process.once(signal, () => process.exit(signal === "SIGINT" ? 130 : 143));
-  }
-  const { values } = parseArgs({
-    options: {
-      json: { type: "boolean", default: false },
-      rows: { type: "string", default: "1000000" },
-      seconds: { type: "string", default: "60" },
-      only: { type: "string", default: parts.join(",") },
-      lease: { type: "string" },
-      "base-port": { type: "string", default: "9801" },
-    },
+  const flags = readFlags({
+    json: false,
+    rows: 1000000,
+    seconds: 60,
+    only: "",
+    lease: 0,
+    "base-port": 9801,
   });
-  const only = new Set(values.only.split(","));
-  const unknown = [...only].find((part) => !parts.includes(part));
-  if (unknown !== undefined) throw new Error(`--only names parts of ${parts.join(",")}`);
+  const only = chosenParts(flags.only, parts) ?? new Set(parts);
   if (postgresPrograms() === undefined) {
     process.stderr.write(`demo:origins: ${noPostgres}\n`);
     process.exit(exitCodes.skipped);
   }
-  const rows = Math.max(busyRows, Number(values.rows));
-  const leaseMs = values.lease === undefined ? undefined : Number(values.lease);
-  await using scene = await Scene.start(Number(values["base-port"]), rows, leaseMs);
+  const rows = Math.max(busyRows, flags.rows);
+  const leaseMs = flags.lease || undefined;
+  await using scene = await Scene.start(flags["base-port"], rows, leaseMs);
   const updateToReadersMs = only.has("updates") ? await updateToReaders(scene) : null;
   const many = only.has("bulk") ? await bulk(scene, rows) : null;
-  const chaos = only.has("chaos") ? await storm(scene, Number(values.seconds)) : null;
+  const chaos = only.has("chaos") ? await storm(scene, flags.seconds) : null;
   if (chaos) say(`${chaos.wrong} items stayed wrong in ${chaos.seconds} s of chaos`);
   const writeBehind = only.has("behind") ? await lateCounters(scene) : null;
   const verdict = verdictOf({
@@ -113,14 +105,8 @@ async function main(): Promise<void> {
       (writeBehind === null || writeBehind.plain >= savedMin * writeBehind.transactions),
   });
   const result = { updateToReadersMs, bulk: many, chaos, writeBehind };
-  process.stdout.write(values.json ? `${JSON.stringify(result)}\n` : verdict.text);
+  process.stdout.write(flags.json ? `${JSON.stringify(result)}\n` : verdict.text);
   process.exitCode = verdict.code;
 }
 
-main().then(
-  () => process.exit(),
-  (error: unknown) => {
-    process.stderr.write(`demo:origins: ${error instanceof Error ? error.stack : String(error)}\n`);
-    process.exit(1);
-  },
-);
+runMain("demo:origins", main);

@@ -4,16 +4,15 @@
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { parseArgs } from "node:util";
-import { BenchCluster } from "../../support/cluster.js";
-import { say } from "../../support/command-line.js";
-import { RedisProcess, redisVersion } from "../../support/redis-server.js";
-import { ColdFleet, type CrowdReport } from "./fleet.js";
+import { BenchCluster } from "../support/cluster.js";
+import { readFlags, runMain, say } from "../support/command-line.js";
+import { RedisProcess, redisVersion } from "../support/redis-server.js";
+import { type BurstReport, LoaderFleet } from "./loaders/fleet.js";
 
 const budget = 30;
-const crowd = { prefix: "cold", keys: 1000, callers: 10_000, patienceMs: 10_000 };
+const burst = { prefix: "cold", keys: 1000, callers: 10_000, timeoutMs: 10_000 };
 
-type Run = { readonly name: string; readonly color: string; readonly report: CrowdReport };
+type Run = { readonly name: string; readonly color: string; readonly report: BurstReport };
 
 async function onHoldfast(basePort: number): Promise<Run[]> {
   say("starting 3 nodes");
@@ -24,8 +23,8 @@ async function onHoldfast(basePort: number): Promise<Run[]> {
   for (const limit of ["none", `${budget}`]) {
     const namespace = `budget-${limit}`;
     await admin.createNamespace(namespace, { max_bytes: "16mb", origin_concurrency: limit });
-    await using fleet = await ColdFleet.start("holdfast", address, { namespace });
-    const report = await fleet.ask(crowd);
+    await using fleet = await LoaderFleet.start({ kind: "holdfast", address, namespace });
+    const report = await fleet.run(burst);
     const name = limit === "none" ? "Holdfast without a budget" : `Holdfast, budget ${limit}`;
     runs.push({ name, color: limit === "none" ? "#d08700" : "#0a7d33", report });
   }
@@ -39,8 +38,8 @@ async function onRedis(port: number): Promise<Run[]> {
     return [];
   }
   await using peer = await RedisProcess.start({ port });
-  await using fleet = await ColdFleet.start("redis", `127.0.0.1:${peer.port}`);
-  const report = await fleet.ask(crowd);
+  await using fleet = await LoaderFleet.start({ kind: "redis", address: `127.0.0.1:${peer.port}` });
+  const report = await fleet.run(burst);
   return [{ name: `Redis ${version} with ioredis`, color: "#b3261e", report }];
 }
 
@@ -74,19 +73,18 @@ ${rows.join("\n")}</table>
 }
 
 async function main(): Promise<void> {
-  const { values } = parseArgs({
-    options: {
-      json: { type: "boolean", default: false },
-      html: { type: "string" },
-      "base-port": { type: "string", default: "9701" },
-    },
-  });
-  const basePort = Number(values["base-port"]);
+  const flags = readFlags({ json: false, html: "", "base-port": 9701 });
+  const basePort = flags["base-port"];
   const runs = [...(await onRedis(basePort + 150)), ...(await onHoldfast(basePort))];
-  const file = values.html ?? join(mkdtempSync(join(tmpdir(), "holdfast-cold-")), "cold.html");
+  const file = flags.html || join(mkdtempSync(join(tmpdir(), "holdfast-cold-")), "cold.html");
   writeFileSync(file, page(runs));
-  const results = runs.map(({ name, report: { samples: _, ...report } }) => ({ name, ...report }));
-  if (values.json)
+  const results = runs.map(
+    ({ name, report: { samples: _samples, responses: _responses, ...report } }) => ({
+      name,
+      ...report,
+    }),
+  );
+  if (flags.json)
     process.stdout.write(`${JSON.stringify({ budget, runs: results, page: file })}\n`);
   else {
     for (const { name, loads, most, failed, tookMs } of results) {
@@ -95,10 +93,6 @@ async function main(): Promise<void> {
     }
     process.stdout.write(`the picture: ${file}\n`);
   }
-  process.exit(0);
 }
 
-main().catch((error: unknown) => {
-  process.stderr.write(`demo:cold: ${error instanceof Error ? error.stack : String(error)}\n`);
-  process.exit(1);
-});
+runMain("demo:cold", main);

@@ -3,18 +3,38 @@
 // and while the row changes and its key is invalidated; beside the same storms on Redis without a
 // lock.
 
-import { parseArgs } from "node:util";
 import { Redis } from "ioredis";
-import { slotOf } from "../../../src/model/slot.js";
-import type { CacheClient } from "../../../src/sdk/index.js";
-import { BenchCluster } from "../../support/cluster.js";
-import { say } from "../../support/command-line.js";
-import { RedisProcess, redisVersion } from "../../support/redis-server.js";
-import { verdictOf } from "../verdict.js";
-import { Fleet, type StormReport } from "./fleet.js";
+import { slotOf } from "../../src/model/slot.js";
+import type { CacheClient } from "../../src/sdk/index.js";
+import { BenchCluster } from "../support/cluster.js";
+import { readFlags, runMain, say } from "../support/command-line.js";
+import { RedisProcess, redisVersion } from "../support/redis-server.js";
+import { summarize } from "../support/samples.js";
+import { LoaderFleet } from "./loaders/fleet.js";
+import { verdictOf } from "./verdict.js";
 
 const clients = 8;
 const requests = 10_000;
+const layout = { processes: clients, loadMs: 250 };
+/** No caller should give up during a failover on a busy machine. */
+const timeoutMs = 60_000;
+
+type StormReport = Awaited<ReturnType<typeof runStorm>>;
+
+/** All callers read the key `PREFIX-0`. A row older than `oldestRow` counts as stale. */
+async function runStorm(fleet: LoaderFleet, prefix: string, callers: number, oldestRow = 0) {
+  const burst = { prefix, keys: 1, callers, timeoutMs };
+  const { responses, loads, failed, failures } = await fleet.run(burst);
+  if (failed > 0) say(`errors: ${JSON.stringify(failures)}`);
+  return {
+    clients,
+    requests: responses.length + failed,
+    loads,
+    errors: failed,
+    stale: responses.filter(({ row }) => row < oldestRow).length,
+    p99Ms: summarize(responses.map(({ ms }) => ms)).p99Ms,
+  };
+}
 
 /** A storm, and what came of a change of the row in its middle. */
 type Changed = StormReport & {
@@ -29,19 +49,19 @@ function printReport(name: string, report: StormReport): void {
 
 /** Changes the row while it is loaded, and invalidates its key, before the load is over. */
 async function changedStorm(
-  fleet: Fleet,
-  key: string,
+  fleet: LoaderFleet,
+  prefix: string,
   invalidate: () => Promise<unknown>,
   read: () => Promise<string | undefined>,
 ): Promise<Changed> {
-  const begun = fleet.loading();
-  const storm = fleet.storm(key, requests);
+  const begun = fleet.untilLoads(1);
+  const storm = runStorm(fleet, prefix, requests);
   await begun;
-  const row = fleet.change();
+  const row = ++fleet.row;
   await invalidate();
   const report = await storm;
   // A caller that asks now asks after the invalidation.
-  const later = await fleet.storm(key, clients, () => row);
+  const later = await runStorm(fleet, prefix, clients, row);
   const staleAfterwards = Number((await read()) ?? row) < row;
   return { ...report, stale: later.stale, staleAfterwards };
 }
@@ -58,24 +78,27 @@ async function onHoldfast(basePort: number, apart: boolean) {
   say("starting 3 nodes and 8 applications");
   await using cluster = await BenchCluster.start({ nodes: 3, basePort });
   const { client } = cluster;
-  await using fleet = await Fleet.start("holdfast", cluster.addresses.join(","), clients, apart);
+  await using fleet = await LoaderFleet.start(
+    { kind: "holdfast", address: cluster.addresses.join(","), timeoutMs, apart },
+    layout,
+  );
   const items = client.namespace("default");
-  const quiet = await fleet.storm("quiet", requests);
+  const quiet = await runStorm(fleet, "quiet", requests);
   printReport("all miss at once", quiet);
   const changed = await changedStorm(
     fleet,
     "changed",
-    () => items.delete("changed"),
+    () => items.delete("changed-0"),
     async () => {
-      const cached = await items.get("changed");
+      const cached = await items.get("changed-0");
       return cached === undefined ? undefined : Buffer.from(cached).toString();
     },
   );
   printReport("the row changes meanwhile", changed);
-  const begun = fleet.loading();
-  const storm = fleet.storm("killed", requests);
+  const begun = fleet.untilLoads(1);
+  const storm = runStorm(fleet, "killed", requests);
   await begun;
-  const slot = slotOf(Buffer.from("killed"));
+  const slot = slotOf(Buffer.from("killed-0"));
   const shard = client.map.shards.find(({ slots }) => slots.lo <= slot && slot <= slots.hi);
   const victim = shard?.primary?.node ?? "n1";
   const before = await failoversOf(client, shard?.id);
@@ -91,15 +114,18 @@ async function onRedis(port: number) {
   const version = redisVersion();
   if (version === undefined) return "not installed: skipped (apt-get install redis-server)";
   await using peer = await RedisProcess.start({ port });
-  await using fleet = await Fleet.start("redis", `127.0.0.1:${peer.port}`, clients);
+  await using fleet = await LoaderFleet.start(
+    { kind: "redis", address: `127.0.0.1:${peer.port}` },
+    layout,
+  );
   const redis = new Redis({ port: peer.port });
-  const quiet = await fleet.storm("quiet", requests);
+  const quiet = await runStorm(fleet, "quiet", requests);
   printReport(`Redis ${version}: all miss at once`, quiet);
   const changed = await changedStorm(
     fleet,
     "changed",
-    () => redis.del("changed"),
-    async () => (await redis.get("changed")) ?? undefined,
+    () => redis.del("changed-0"),
+    async () => (await redis.get("changed-0")) ?? undefined,
   );
   printReport("Redis: the row changes meanwhile", changed);
   redis.disconnect();
@@ -107,16 +133,14 @@ async function onRedis(port: number) {
 }
 
 async function main(): Promise<void> {
-  const { values } = parseArgs({
-    options: {
-      json: { type: "boolean", default: false },
-      // Without the flights that callers share in a process: 10,000 questions to the cluster.
-      apart: { type: "boolean", default: false },
-      "base-port": { type: "string", default: "9701" },
-    },
+  const flags = readFlags({
+    json: false,
+    // Without the flights that callers share in a process: 10,000 questions to the cluster.
+    apart: false,
+    "base-port": 9701,
   });
-  const basePort = Number(values["base-port"]);
-  const { quiet, changed, killed } = await onHoldfast(basePort, values.apart);
+  const basePort = flags["base-port"];
+  const { quiet, changed, killed } = await onHoldfast(basePort, flags.apart);
   const redis = await onRedis(basePort + 150);
   if (typeof redis === "string") say(`Redis is ${redis}`);
   const reports = [quiet, changed, killed];
@@ -127,12 +151,9 @@ async function main(): Promise<void> {
       killed.loads > 1 + killed.failovers ||
       reports.some(({ errors }) => errors > 0),
   });
-  const result = { apart: values.apart, ...quiet, changed, killed, redis };
-  process.stdout.write(values.json ? `${JSON.stringify(result)}\n` : verdict.text);
-  process.exit(verdict.code);
+  const result = { apart: flags.apart, ...quiet, changed, killed, redis };
+  process.stdout.write(flags.json ? `${JSON.stringify(result)}\n` : verdict.text);
+  process.exitCode = verdict.code;
 }
 
-main().catch((error: unknown) => {
-  process.stderr.write(`demo:stampede: ${error instanceof Error ? error.stack : String(error)}\n`);
-  process.exit(1);
-});
+runMain("demo:stampede", main);
