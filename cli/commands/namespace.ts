@@ -21,7 +21,7 @@ import { parseDuration } from "../../src/model/quantity.js";
 import { CacheError, type ChangeView, type NamespaceView } from "../../src/sdk/index.js";
 import type { Context } from "../context.js";
 import { type ExitCode, UsageError } from "../exit-code.js";
-import { dryRunText } from "../output/changes.js";
+import { changesText, dryRunText } from "../output/changes.js";
 import { helpSection } from "../output/help.js";
 import { durationText, facts, sizeText, table } from "../output/table.js";
 import { argument, type RegisterVerb } from "../verb.js";
@@ -109,7 +109,12 @@ function addSet(namespace: Command, register: RegisterVerb): void {
     const change = await context.change(`changing ${name}`, work);
     await noteFewItems(context, config);
     if (dryRun) return showPlan(context, name, config, before.config);
-    return finish(context, { name, change, wait: call.options.wait ?? false });
+    return finish(context, {
+      name,
+      change,
+      before: before.config,
+      wait: call.options.wait ?? false,
+    });
   });
 }
 
@@ -151,14 +156,33 @@ async function noteFewItems(context: Context, { maxItems }: NamespaceConfig): Pr
   context.note(`max_items=${maxItems} is below the shard count (${total}): ${text}`);
 }
 
+type CommittedChange = {
+  readonly name: string;
+  readonly change: ChangeView;
+  readonly wait: boolean;
+  /** If given, only the settings that differ from these are shown. JSON output has all. */
+  readonly before?: NamespaceConfig;
+};
+
 /** Waits if requested, then shows the namespace. */
 async function finish(
   context: Context,
-  done: { readonly name: string; readonly change: ChangeView; readonly wait: boolean },
+  { name, change, wait, before }: CommittedChange,
 ): Promise<ExitCode> {
-  const { name, change } = done;
-  if (done.wait) await effective(context, name, change);
-  return show(context, await applied(context, name, change));
+  if (wait) await effective(context, name, change);
+  const namespace = await applied(context, name, change);
+  if (before === undefined) return show(context, namespace);
+  return context.emit(namespaceRecord(namespace), () => {
+    noteInactiveReadMode(context, namespace);
+    const fields = fieldChanges(configTexts(before), configTexts(namespace.config));
+    const update = { kind: "namespace", name, action: "update", fields } as const;
+    return changesText(context.colours, fields.length === 0 ? [] : [update]);
+  });
+}
+
+function noteInactiveReadMode(context: Context, { readModeWaits }: NamespaceView): void {
+  if (!readModeWaits) return;
+  context.note("read_mode was set before the cluster supported it; set it again to apply it");
 }
 
 async function effective(context: Context, name: string, change: ChangeView): Promise<void> {
@@ -231,10 +255,8 @@ function showPlan(
 
 function show(context: Context, namespace: NamespaceView): ExitCode {
   return context.emit(namespaceRecord(namespace), () => {
-    const { configVersion, effectiveVersion, generation, readModeWaits } = namespace;
-    if (readModeWaits) {
-      context.note("read_mode was set before the cluster supported it; set it again to apply it");
-    }
+    const { configVersion, effectiveVersion, generation } = namespace;
+    noteInactiveReadMode(context, namespace);
     const behind = effectiveVersion < configVersion ? " (not yet applied by every shard)" : "";
     const head = facts([
       ["namespace", namespace.name],

@@ -184,6 +184,9 @@ describe("namespace", () => {
     ]);
     const set = await cachectlJson([...at, "namespace", "set", "users", "max_bytes=16mb"]);
     expect(set.json).toMatchObject({ config: { eviction: "lfu", max_bytes: 16_777_216 } });
+    const change = [...at, "namespace", "set", "users", "ttl_max=1h", "eviction=lfu"];
+    expect((await cachectl(change)).out).toBe("~ namespace users\n    ttl_max: none → 1h\n");
+    expect((await cachectl(change)).out).toBe("no changes\n");
     const flushed = await cachectlJson([...at, "namespace", "flush", "users"]);
     expect(flushed.json).toMatchObject({ name: "users", generation: 2 });
     const list = await cachectlJson([...at, "namespace", "list"]);
