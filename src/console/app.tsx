@@ -104,7 +104,7 @@ function App() {
         </span>
       </header>
       <main>
-        <Banner state={state} node={welcome?.node} />
+        <Banner state={state} />
         {state.kind === "sign-in" ? (
           <SignIn why={link.hasToken ? state.why : ""} onToken={(token) => link.signIn(token)} />
         ) : (

@@ -44,15 +44,8 @@ export function Scope({ names }: { readonly names: readonly string[] }) {
   );
 }
 
-/** Says that a node is lost, and who goes on. */
-export function Banner({
-  state,
-  node,
-}: {
-  readonly state: LinkState;
-  readonly node?: string | undefined;
-}) {
-  const [closed, setClosed] = useState("");
+/** Shown only while the page has no connection. */
+export function Banner({ state }: { readonly state: LinkState }) {
   if (state.kind === "refused") {
     return (
       <div class="banner" role="alert">
@@ -60,19 +53,10 @@ export function Banner({
       </div>
     );
   }
-  if (state.kind === "sign-in" || state.lost === "" || state.lost === closed) return null;
-  const isBack = state.kind === "live";
+  if (state.kind !== "seeking" || state.lost === "") return null;
   return (
     <div class="banner" role="alert">
-      <span>
-        <b>{state.lost} is not responding.</b>{" "}
-        {isBack ? `Reconnected to ${node}.` : "The data shown is stale. Trying other nodes…"}
-      </span>
-      {isBack && (
-        <button type="button" onClick={() => setClosed(state.lost)}>
-          Close
-        </button>
-      )}
+      <b>{state.lost} is not responding.</b> The data shown is stale. Trying other nodes…
     </div>
   );
 }

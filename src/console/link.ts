@@ -5,7 +5,7 @@ import type { Action, Done, Views } from "../api/console/view.js";
 
 export type LinkState =
   | { readonly kind: "seeking"; readonly lost: string }
-  | { readonly kind: "live"; readonly lost: string }
+  | { readonly kind: "live" }
   | { readonly kind: "sign-in"; readonly why: string }
   | { readonly kind: "refused"; readonly why: string };
 
@@ -23,6 +23,7 @@ type Listener = {
 
 /** Milliseconds of silence after which a node counts as lost. It sends a sign of life every 500. */
 const silenceMs = 1300;
+const tickMs = 100;
 /** Milliseconds to wait after no node has answered. */
 const restMs = 500;
 const tokenKey = "holdfast-token";
@@ -34,7 +35,6 @@ export class Link {
   /** Its name, once it has said so. */
   #node = location.host;
   #others: readonly string[] = [];
-  #lost = "";
   #wake: () => void = () => undefined;
 
   constructor(listener: Listener) {
@@ -72,8 +72,7 @@ export class Link {
         });
         continue;
       }
-      if (this.#lost === "") this.#lost = this.#node;
-      this.#listener.onState({ kind: "seeking", lost: this.#lost });
+      this.#listener.onState({ kind: "seeking", lost: this.#node });
       tried.add(this.#base);
       const next = ["", ...this.#others].find((base) => !tried.has(base));
       if (next === undefined) {
@@ -138,10 +137,11 @@ export class Link {
   /** Reads a node's stream to its end. Returns the node's refusal, or undefined when it is lost. */
   async #follow(onLive: () => void): Promise<LinkState | undefined> {
     const abort = new AbortController();
-    let heardAt = performance.now();
+    // Counts ticks instead of reading the clock: a page that was busy has not lost its node.
+    let silentTicks = 0;
     const watch = setInterval(() => {
-      if (performance.now() - heardAt > silenceMs) abort.abort();
-    }, 100);
+      if (++silentTicks * tickMs > silenceMs) abort.abort();
+    }, tickMs);
     try {
       const response = await fetch(this.#url("stream"), {
         headers: this.#credentials(),
@@ -156,7 +156,7 @@ export class Link {
       for (;;) {
         const { done, value } = await reader.read();
         if (done) return undefined;
-        heardAt = performance.now();
+        silentTicks = 0;
         const events = (text + value).split("\n\n");
         text = events.pop() ?? "";
         for (const event of events) this.#hear(event);
@@ -176,11 +176,8 @@ export class Link {
     const view = JSON.parse(parts[2] ?? "") as Views[typeof name];
     if (name === "welcome") {
       const { node } = view as Views["welcome"];
-      // The same node may only have been slow, or have started again.
-      if (this.#lost === node) this.#lost = "";
       this.#node = node;
-      this.#listener.onState({ kind: "live", lost: this.#lost });
-      this.#lost = "";
+      this.#listener.onState({ kind: "live" });
     }
     this.#listener.onView(name, view);
   }

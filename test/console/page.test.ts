@@ -174,7 +174,7 @@ describe.skipIf(noBrowser !== undefined)("the console's page", () => {
     await page.close();
   });
 
-  it("says that its node is gone, and goes on with another one", async () => {
+  it("fails over to another node, and shows a banner only while disconnected", async () => {
     const [first, second] = [new SimulatedSource(3, 16), new SimulatedSource(3, 16)];
     const [from, to] = [await serve(first), await serve(second)];
     Object.assign(second, { self: "n2" });
@@ -189,9 +189,14 @@ describe.skipIf(noBrowser !== undefined)("the console's page", () => {
     await eventually(() => expect(first.watchers).toBe(1));
     await page.getByRole("heading", { level: 1 }).waitFor();
     await from.http.close();
-    await page.getByRole("alert").getByText("n1 is not responding.").waitFor();
-    await page.getByRole("alert").getByText("Reconnected to n2.").waitFor();
-    expect(second.watchers).toBe(1);
+    await page
+      .getByTitle(/^release /)
+      .getByText("n2")
+      .waitFor();
+    await page.getByRole("alert").waitFor({ state: "detached" });
+    await eventually(() => expect(second.watchers).toBe(1));
+    await to.http.close();
+    await page.getByRole("alert").getByText("n2 is not responding.").waitFor();
     await page.close();
   });
 });

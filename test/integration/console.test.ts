@@ -22,10 +22,9 @@ it.skipIf(noBrowser !== undefined)(
         expect(await page.getByRole("img", { name: /^Hit ratio .* now 100 %/ }).count()).toBe(1);
       });
       cluster.signal("n1", "SIGKILL");
-      await page.getByRole("alert").getByText("is not responding").waitFor();
       await page
-        .getByRole("alert")
-        .getByText(/Reconnected to n[23]\./)
+        .getByTitle(/^release /)
+        .getByText(/^n[23]$/)
         .waitFor();
       await page.getByRole("link", { name: "Activity" }).click();
       await page
