@@ -130,8 +130,8 @@ export const errorTable = {
     grpcStatus: unavailable,
     redisPrefix: "NOREPLICAS",
     meaning:
-      "Fewer replicas are in sync than `min_in_sync` requires, so the write was not applied. " +
-      "Restore the missing nodes or lower the setting.",
+      "Too few replicas are in sync for `min_in_sync`, write-behind or `survive=region`; or a " +
+      "durable namespace is recovering or cannot write its journal. Run `cachectl status`.",
   },
   INDETERMINATE: {
     outcome: "indeterminate",

@@ -38,10 +38,7 @@ export const unserved: readonly (readonly [advice: string, commands: string])[] 
      migrate move swapdb`,
   ],
   ["manage users and roles with cachectl user", "acl"],
-  [
-    "use the node's metrics instead; see docs/operations/monitoring.md",
-    "debug latency lolwut object-help",
-  ],
+  ["use the node's metrics instead; see docs/operations/monitoring.md", "debug latency lolwut"],
   ["use EVAL instead", "fcall fcall_ro"],
 ];
 

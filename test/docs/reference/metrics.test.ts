@@ -25,7 +25,7 @@ const labelled: Readonly<Record<string, readonly string[]>> = {
   region: ["copy_reads_total", "copy_staleness_seconds", "region_sent_bytes_total"],
   link: ["link_delivered_total", "link_gaps_total", "link_lag_seconds"],
   kind: ["cluster_events_total", "delay_seconds", "replication_events_total"],
-  reason: ["logins_refused_total", "replication_dropped_total"],
+  reason: ["logins_refused_total", "redis_rejections_total", "replication_dropped_total"],
   result: ["flushes_total"],
   outcome: ["lease_confirmations_total"],
   from: ["malformed_messages_total"],

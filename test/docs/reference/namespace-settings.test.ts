@@ -1,13 +1,19 @@
 // Generates the table of docs/reference/namespaces.md from src/model/namespace-config.ts.
 import { it } from "vitest";
 import { durationText, sizeText } from "../../../cli/output/table.js";
-import { type NamespaceSetting, settingRows } from "../../../src/model/namespace-config.js";
+import {
+  type NamespaceSetting,
+  newNamespaceConfig,
+  settingRows,
+} from "../../../src/model/namespace-config.js";
+import { configTexts } from "../../../src/model/namespace-schema.js";
 import { code, expectSection, table } from "../generated.js";
 
 const kinds = { bytes: "a size", ms: "a duration", percent: "0 to 100", count: "a number" };
 
 function takes(setting: NamespaceSetting): string {
   if (setting.name === "max_bytes") return "a size or `auto`";
+  if (setting.name === "trusted_outage") return "a duration, `auto` or `none`";
   if (setting.kind === "toggle") return "`true`, `false`";
   if (setting.kind === "choice") return setting.allowed.map((word) => `\`${word}\``).join(", ");
   if (setting.kind === "letters") return `letters of \`${setting.letters}\` or \`none\``;
@@ -15,6 +21,8 @@ function takes(setting: NamespaceSetting): string {
 }
 
 function standard(setting: NamespaceSetting): string {
+  if (setting.name === "trusted_outage")
+    return code(configTexts(newNamespaceConfig)[setting.name] ?? "");
   const { kind } = setting;
   const value = setting.newDefault ?? setting.default;
   if (value === 0 && "noneAllowed" in setting && setting.noneAllowed) return "`none`";
