@@ -16,7 +16,7 @@ import { brokenState } from "../../src/control/state/invariants.js";
 import { stateHash } from "../../src/control/state/state-hash.js";
 import { errorTable } from "../../src/model/cache-error.js";
 import { spokenVersions } from "../../src/model/cluster-version.js";
-import { defaultNamespaceConfig } from "../../src/model/namespace-config.js";
+import { settingRows } from "../../src/model/namespace-config.js";
 import { defaultSettings } from "../../src/model/settings.js";
 import { type Machine, shards, threeNodes } from "./machine.js";
 
@@ -29,25 +29,15 @@ const member = fc.record({ node: text as fc.Arbitrary<never>, incarnation: count
 const goal = fc.option(fc.double(), { nil: undefined });
 const members = fc.array(member, { maxLength: 4 });
 const expectation = fc.record({ shard: counter, epoch: counter, configVersion: counter });
-const config = fc.record({
-  ...Object.fromEntries(Object.keys(defaultNamespaceConfig).map((name) => [name, counter])),
-  eviction: fc.constantFrom("adaptive", "lru", "lfu", "tinylfu", "s3fifo", "none"),
-  writeConcern: fc.constantFrom("async", "coherent", "insync"),
-  readMode: fc.constantFrom("linearizable", "any"),
-  origin: fc.constantFrom("none", "read_through"),
-  writePolicy: fc.constantFrom("cache", "write_through"),
-  nearAllowed: fc.boolean(),
-  originAdaptive: fc.boolean(),
-  staleIfCutOff: fc.boolean(),
-  balance: fc.constantFrom("manual", "auto"),
-  oneSlot: fc.boolean(),
-  trustedOutageAuto: fc.boolean(),
-  durable: fc.boolean(),
-  onLoss: fc.constantFrom("restore", "empty"),
-  link: fc.constantFrom("none", "deletes", "writes"),
-  keyspaceEvents: fc.constantFrom("none", "Ex"),
-  import: fc.constantFrom("none", "following", "finished"),
-});
+const config = fc.record(
+  Object.fromEntries(
+    settingRows.map(([key, setting]): [string, fc.Arbitrary<unknown>] => {
+      if (setting.kind === "choice") return [key, fc.constantFrom(...setting.allowed)];
+      if (setting.kind === "letters") return [key, fc.constantFrom("none", setting.letters)];
+      return [key, setting.kind === "toggle" ? fc.boolean() : counter];
+    }),
+  ),
+);
 const items = <T>(fields: { [K in keyof T]: fc.Arbitrary<T[K]> }) =>
   fc.array(fc.record(fields), { maxLength: 4 });
 
