@@ -19,6 +19,7 @@ import { connect, json } from "holdfast-client";
 const cache = await connect({ endpoints: ["cache-1:7401", "cache-2:7401"] });
 const users = cache.namespace("default", { codec: json<User>() });
 const user = await users.getOrLoad("43", () => db.user("43"), { ttl: "10m" });
+await cache.close();
 \`\`\`
 
 The package \`holdfast\` has the same client, the server, and the command line.

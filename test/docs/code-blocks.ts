@@ -44,6 +44,6 @@ export function programOf(snippets: readonly string[]): string {
     .replace(/^ *import (?:\* as )?(\w+|{[^}]*}) from (".*?");/gm, "const $1 = await load($2);")
     .replace(/^export default /gm, "void ")
     .replace(/^(.*); \/\/ => (.*)$/gm, "deepStrictEqual($1, $2);");
-  const source = `${runtime}\n{${body}\n${"}".repeat(snippets.length)}\nprocess.exit(0);`;
+  const source = `${runtime}\n{${body}\n${"}".repeat(snippets.length)}`;
   return transformSync(source, { loader: "ts", target: "node20" }).code;
 }

@@ -1,6 +1,6 @@
 // Runs the code blocks of the README and of every guide against a three-node cluster: SQL, shell
 // commands with the output that the page shows, and snippets with their `// =>` results.
-import { type ChildProcess, execFile, spawn } from "node:child_process";
+import { type ChildProcess, execFile, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
@@ -20,7 +20,7 @@ const database = `const db = {
   users: async (ids) => ids.map(() => ({ name: "Grace", org: 7 })),
 };`;
 const pool = `import pg from "pg";
-  const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL });`;
+  const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL, allowExitOnIdle: true });`;
 
 /** What each page assumes that the reader's application already has. */
 const applications: Readonly<Record<string, string>> = {
@@ -40,6 +40,9 @@ const applications: Readonly<Record<string, string>> = {
     const adapter = process.env.DATABASE_URL;
     function PrismaClient({ adapter }) { return newPrisma(adapter); }`,
 };
+
+/** These pages have fragments of long-running servers. The others must exit by themselves. */
+const longRunning = new Set(["client", "frameworks", "query-caching"]);
 
 /** The migration comes first, because it needs an empty default namespace. */
 const guides = new Set(["migrate-from-redis.md", ...readdirSync(join(home, "docs/guides"))]);
@@ -97,9 +100,10 @@ describe.skipIf(isMissing)("the examples", () => {
   }
 
   async function runCommand({ line, output }: ShellCommand, env: NodeJS.ProcessEnv): Promise<void> {
-    // Installing and starting have their own tests.
+    // Installing, starting and the fault suite have their own tests.
     if (/\bnpm /.test(line)) return;
-    expect(line).toMatch(/^(npx cachectl|npx holdfast|redis-cli -p|psql \$DATABASE_URL) /);
+    if (line.startsWith("grpcurl") && spawnSync("grpcurl", ["-version"]).error) return;
+    expect(line).toMatch(/^(grpcurl|npx cachectl|npx holdfast|redis-cli -p|psql \$DATABASE_URL) /);
     const command = line
       .replace("npx cachectl", `"${process.execPath}" "${programs.cachectl}" --timeout 60s`)
       .replace("npx holdfast", `"${process.execPath}" "${programs.node}"`)
@@ -154,7 +158,8 @@ describe.skipIf(isMissing)("the examples", () => {
         for (const command of shellCommands(code)) await runCommand(command, env);
       } else if (block === snippets.at(-1)) {
         const program = programOf([applications[name] ?? "", ...snippets.map((one) => one.code)]);
-        const args = ["--input-type=module", "-e", program];
+        const exit = longRunning.has(name) ? "process.exit(0);" : "";
+        const args = ["--input-type=module", "-e", program + exit];
         const result = run(process.execPath, args, { env, cwd: home });
         children.push(result.child);
         await result;

@@ -30,6 +30,19 @@ function optionRows(command: Command): Row[] {
   ]);
 }
 
+/** Options that mean the same in at least three commands, which are described once. */
+function sharedOptions(): Row[] {
+  const rowsBelow = (command: Command): Row[] =>
+    subcommandsOf(command).flatMap((one) => [...optionRows(one), ...rowsBelow(one)]);
+  const rows = rowsBelow(program);
+  const texts = rows.map(String);
+  const frequent = rows.filter((row) => texts.filter((text) => text === String(row)).length >= 3);
+  return [...new Map(frequent)];
+}
+
+const shared = sharedOptions();
+const isShared = (row: Row): boolean => shared.map(String).includes(String(row));
+
 /** The rows of a command and its subcommands: each usage, then its arguments and options. */
 function commandRows(command: Command, parents: readonly string[]): Row[] {
   const path = [...parents, command.name()];
@@ -38,12 +51,18 @@ function commandRows(command: Command, parents: readonly string[]): Row[] {
     const name = `${argument.name()}${argument.variadic ? "..." : ""}`;
     return [argument.required ? `<${name}>` : `[${name}]`, help.argumentDescription(argument)];
   });
+  const options = optionRows(command);
   const details = [
-    ...args.filter(([, text]) => text !== "").map(([name, text]) => [code(name), markdown(text)]),
-    ...optionRows(command),
+    ...args
+      .filter(([, text]) => !["", "node ID", "shard ID"].includes(text))
+      .map(([name, text]) => [code(name), markdown(text)]),
+    ...options.filter((row) => !isShared(row)),
   ].map(([name, text]): Row => [`&emsp;${name}`, text ?? ""]);
-  const usage = `**${code([...path, ...args.map(([name]) => name)].join(" "))}**`;
-  const isGroup = subcommands.length > 0 && details.length === 0;
+  const usage = [
+    `**${code([...path, ...args.map(([name]) => name)].join(" "))}**`,
+    ...options.filter(isShared).map(([flags]) => `[${flags.replace(/ <.*>/, "")}]`),
+  ].join(" ");
+  const isGroup = !Reflect.get(command, "_actionHandler");
   return [
     ...(isGroup ? [] : [[usage, markdown(command.description())] as const, ...details]),
     ...subcommands.flatMap((one) => commandRows(one, path)),
@@ -55,10 +74,18 @@ it("lists every global option", () => {
 });
 
 it("lists every command with its arguments and options", () => {
-  const sections = subcommandsOf(program).map((command) => {
-    const rows = commandRows(command, []);
-    return `### ${command.name()}\n\n${table(["Usage", "Description"], rows)}`;
-  });
+  const section = (title: string, rows: readonly Row[]): string =>
+    `### ${title}\n\n${table(["Usage", "Description"], rows)}`;
+  const groups = subcommandsOf(program).filter((one) => subcommandsOf(one).length > 1);
+  const others = subcommandsOf(program).filter((one) => !groups.includes(one));
+  const sections = [
+    section("Shared options, shown in brackets below", shared),
+    section(
+      "General commands",
+      others.flatMap((one) => commandRows(one, [])),
+    ),
+    ...groups.map((group) => section(group.name(), commandRows(group, []))),
+  ];
   expectSection(page, "commands", sections.join("\n"));
 });
 
