@@ -9,7 +9,8 @@ import { code, expectSection, table } from "../generated.js";
 type Row = readonly [usage: string, description: string];
 
 const page = "docs/reference/cli.md";
-const program = makeProgram({} as Terminal, () => undefined);
+const runnable = new Set<Command>();
+const program = makeProgram({} as Terminal, (command) => void runnable.add(command));
 const help = new Help();
 
 /** Escapes what Markdown would read as HTML or emphasis, outside code spans. */
@@ -62,7 +63,7 @@ function commandRows(command: Command, parents: readonly string[]): Row[] {
     `**${code([...path, ...args.map(([name]) => name)].join(" "))}**`,
     ...options.filter(isShared).map(([flags]) => `[${flags.replace(/ <.*>/, "")}]`),
   ].join(" ");
-  const isGroup = !Reflect.get(command, "_actionHandler");
+  const isGroup = subcommands.length > 0 && !runnable.has(command);
   return [
     ...(isGroup ? [] : [[usage, markdown(command.description())] as const, ...details]),
     ...subcommands.flatMap((one) => commandRows(one, path)),
