@@ -2419,7 +2419,7 @@ export namespace cache {
             /** restore or empty: the contents after a recovery that may lack acknowledged writes. */
             onLoss?: (string|null)|undefined;
 
-            /** What invalidates linked clusters: none, deletes or writes. */
+            /** What invalidates linked clusters: none, deletes, net-deletes or writes. */
             link?: (string|null)|undefined;
 
             /**
@@ -2565,7 +2565,7 @@ export namespace cache {
                 /** restore or empty: the contents after a recovery that may lack acknowledged writes. */
                 onLoss?: (string|null)|undefined;
 
-                /** What invalidates linked clusters: none, deletes or writes. */
+                /** What invalidates linked clusters: none, deletes, net-deletes or writes. */
                 link?: (string|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -14441,6 +14441,12 @@ export namespace cache {
             /** How long "not found" results are cached; 0 = not at all. */
             ttlNegativeMs?: (number|null)|undefined;
 
+            /** What invalidates linked clusters: deletes, net-deletes or writes; empty = nothing. */
+            link: string;
+
+            /** The upper limit of all TTLs; 0 = none. */
+            ttlMaxMs: number;
+
             /**
              * Creates a new NamespaceSummary instance using the specified properties.
              * @param [properties] Properties to set
@@ -14496,6 +14502,12 @@ export namespace cache {
 
                 /** How long "not found" results are cached; 0 = not at all. */
                 ttlNegativeMs?: (number|null)|undefined;
+
+                /** What invalidates linked clusters: deletes, net-deletes or writes; empty = nothing. */
+                link?: (string|null)|undefined;
+
+                /** The upper limit of all TTLs; 0 = none. */
+                ttlMaxMs?: (number|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -21112,6 +21112,8 @@ export const cache = $root.cache = (() => {
             NamespaceSummary.prototype.maxStalenessMs = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             NamespaceSummary.prototype.droppable = false;
             NamespaceSummary.prototype.ttlNegativeMs = null;
+            NamespaceSummary.prototype.link = "";
+            NamespaceSummary.prototype.ttlMaxMs = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
 
             let $oneOfFields;
 
@@ -21146,6 +21148,10 @@ export const cache = $root.cache = (() => {
                     writer.uint32(48).bool(message.droppable);
                 if (message.ttlNegativeMs != null && $Object.hasOwnProperty.call(message, "ttlNegativeMs"))
                     writer.uint32(56).uint64(message.ttlNegativeMs);
+                if (message.link != null && $Object.hasOwnProperty.call(message, "link") && message.link !== "")
+                    writer.uint32(66).string(message.link);
+                if (message.ttlMaxMs != null && $Object.hasOwnProperty.call(message, "ttlMaxMs") && (typeof message.ttlMaxMs === "object" ? message.ttlMaxMs.low || message.ttlMaxMs.high : message.ttlMaxMs !== 0))
+                    writer.uint32(72).uint64(message.ttlMaxMs);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -21238,6 +21244,24 @@ export const cache = $root.cache = (() => {
                                 break;
                             message.ttlNegativeMs = reader.uint64();
                             message._ttlNegativeMs = "ttlNegativeMs";
+                            continue;
+                        }
+                    case 8: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.link = value;
+                            else
+                                delete message.link;
+                            continue;
+                        }
+                    case 9: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.ttlMaxMs = value;
+                            else
+                                delete message.ttlMaxMs;
                             continue;
                         }
                     }

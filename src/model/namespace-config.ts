@@ -43,7 +43,7 @@ export type OriginReads = "none" | "read_through";
 export type WritePolicy = "cache" | "write_through" | "write_behind";
 
 /** Which changes are sent to linked clusters as invalidations (PROTOCOL §20). */
-export type LinkMode = "none" | "deletes" | "writes";
+export type LinkMode = "none" | "deletes" | "writes" | "net-deletes";
 
 /** The phase of a live migration from Redis (PROTOCOL §19). */
 export type ImportPhase = "none" | "following" | "switched" | "returning" | "finished";
@@ -325,10 +325,11 @@ const laterSettings = {
     since: 3,
     help: "keyspace notifications, as in Redis' `notify-keyspace-events`; `Ex` is expiry",
   }),
-  link: choice<LinkMode>("link", ["none", "deletes", "writes"], {
+  link: choice<LinkMode>("link", ["none", "deletes", "writes", "net-deletes"], {
+    later: { "net-deletes": 5 },
     default: "none",
     since: 4,
-    help: "invalidate other regions' clusters on deletes and invalidations, or also on `writes`",
+    help: "what invalidates other regions; `net-deletes` omits keys that a transaction recreates",
   }),
   trustedOutageAuto: toggle("trusted_outage_auto", {
     default: false,

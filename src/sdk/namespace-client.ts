@@ -250,7 +250,7 @@ export class NamespaceClient<Value> {
     // With a condition, the present item may have been meant to stay.
     if (!isUnstorable(error) || hasCondition(options)) throw error;
     const { timeoutMs, signal } = options;
-    const mayDrop = this.#rules()?.droppable ?? false;
+    const mayDrop = this.rules?.droppable ?? false;
     throw await withoutOld(error, mayDrop, () => this.#delete(key, { timeoutMs, signal }));
   }
 
@@ -312,9 +312,9 @@ export class NamespaceClient<Value> {
     throw new CacheError("INVALID_ARGUMENT", text);
   }
 
-  #rules(): NamespaceRules | undefined {
-    const { rules, router } = this.#parts;
-    return rules ?? router.map.rules.get(this.#name);
+  /** @internal */
+  get rules(): NamespaceRules | undefined {
+    return this.#parts.rules ?? this.#parts.router.map.rules.get(this.#name);
   }
 
   /** Removes an item and invalidates running loads of its key. Returns whether it existed. */
@@ -501,8 +501,8 @@ export class NamespaceClient<Value> {
       kept: (key) => this.#nearValue(key, noOptions)?.fields,
       nearby: (key, timeoutMs, loader) => this.#readNearby(key, timeoutMs, loader),
       heldMs: () => heldMsOf(this.#followed()),
-      mayDrop: () => this.#rules()?.droppable ?? false,
-      negativeMs: () => this.#rules()?.negativeMs,
+      mayDrop: () => this.rules?.droppable ?? false,
+      negativeMs: () => this.rules?.negativeMs,
       keep: (key) => this.#plainReader?.begin(key, slotOfKey(key)),
       hot: this.#hot,
       saw: (slot, sequence) => this.#seen?.note(slot, sequence),

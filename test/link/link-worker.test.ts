@@ -15,7 +15,7 @@ import { freePort } from "../support/port-block.js";
 
 const folder = mkdtempSync(join(tmpdir(), "holdfast-link-"));
 const quiet = { onInfo: () => undefined, onWarning: () => undefined };
-const modes = ["deletes", "writes", "one-slot"] as const;
+const modes = ["deletes", "writes", "one-slot", "net-deletes"] as const;
 type Mode = (typeof modes)[number];
 
 let nodes: OneNode[];
@@ -51,7 +51,7 @@ beforeAll(async () => {
   for (const { admin } of [eu, us]) {
     await eventually(async () => expect((await admin.cluster()).version).toBeGreaterThan(3));
     for (const [at, name] of modes.entries()) {
-      const link = name === "writes" ? name : "deletes";
+      const link = name === "one-slot" ? "deletes" : name;
       const terms = { ttl_max: "1h", ttl_grace: "1m", max_bytes: "4mb", redis_db: at + 1 };
       await admin.createNamespace(name, { link, one_slot: name === "one-slot", ...terms });
     }
@@ -93,12 +93,20 @@ const deletes: Record<string, Action> = {
   FLUSHDB: ({ redis }) => redis.flushdb(),
   "a pipeline": ({ redis }) => redis.pipeline().get("k").del("k").get("k").exec(),
   "a transaction": ({ redis }) => redis.multi().get("k").del("k").exec(),
-  "a transaction that sets the key again": ({ redis }) =>
-    redis.multi().del("k").set("k", "v").exec(),
+  "a pipeline that sets the key again": ({ redis }) =>
+    redis.pipeline().del("k").rpush("k", "v").exec(),
+  "a transaction that ends with a delete": ({ redis }) =>
+    redis.multi().del("k").rpush("k", "v").del("k").exec(),
   "a script": ({ redis }) => redis.eval("return redis.call('del', KEYS[1])", 1, "k"),
   "a long script": ({ redis }) =>
     redis.eval("for i = 1, 300000 do end return redis.call('del', KEYS[1])", 1, "k"),
   "DEL over HTTP": ({ name }) => http(name, "del/k"),
+};
+
+const refills: Record<string, Action> = {
+  "a transaction": ({ redis }) => redis.multi().del("k").set("other", "v").rpush("k", "v").exec(),
+  "a script": ({ redis }) =>
+    redis.eval("redis.call('del', KEYS[1]) redis.call('set', KEYS[1], 1)", 1, "k"),
 };
 
 const writes: Record<string, Action> = {
@@ -115,6 +123,7 @@ const writes: Record<string, Action> = {
 
 const local: Record<string, Action> = {
   getOrLoad: ({ items }) => items.getOrLoad("k", () => "v"),
+  "a rate limit": ({ items }) => items.limit("k", { max: 5, per: "1m" }),
   "a load and EXPIRE": ({ items, redis }) =>
     items.getOrLoad("k", () => "v").then(() => redis.expire("k", 100)),
   "a local invalidation of a key": ({ items }) => items.invalidateKeys(["k"], { local: true }),
@@ -141,6 +150,10 @@ describe.each(modes)("a namespace with link %s", (name) => {
 
   it("forwards every kind of delete", async () => {
     expect(await forwarded(deletes)).toEqual(Object.keys(deletes));
+  });
+
+  it("forwards the delete of a recreated key, except with link=net-deletes", async () => {
+    expect(await forwarded(refills)).toEqual(name === "net-deletes" ? [] : Object.keys(refills));
   });
 
   it("forwards writes only with link=writes, and never loads", async () => {

@@ -2,6 +2,7 @@
 // invalidations, each build records a shard's sequence number (its load stamp): any later
 // invalidation applies to its pages. The first process that reaches the cluster records it.
 
+import { clusterOf, earliestStamp, unmarked } from "../../sdk/failover/cluster-marks.js";
 import { BuildFiles } from "./build-files.js";
 import { clock, guardedTags, type NextItems, type ServableItem } from "./next-items.js";
 import { type RouteContent, tagsOf } from "./route-content.js";
@@ -12,7 +13,9 @@ import {
   deadline,
   digest,
   type Items,
+  regional,
   slotPrefix,
+  storedStamp,
 } from "./tag-guards.js";
 
 /** How long after its stamp the pages of a build are served. */
@@ -28,8 +31,8 @@ export class BuiltPages {
   readonly #entries: NextItems;
   readonly #files: BuildFiles;
   readonly #prefix: string;
-  /** The first stamp that this process has read. */
-  #stamp: unknown;
+  /** The first stamp that this process has read in each cluster. */
+  readonly #stamps = new Map<number, unknown>();
   #registration: Promise<void> | undefined;
 
   constructor(entries: NextItems, id: string, serverDistDir: string) {
@@ -90,8 +93,7 @@ export class BuiltPages {
 
   async #writeGuards(items: Items): Promise<true> {
     const baseline = await this.#baseline(items);
-    if (baseline === undefined || process.env["NEXT_PHASE"] === "phase-production-build")
-      return true;
+    if (baseline === undefined || isBuilding()) return true;
     const pages = this.#files.list();
     const work = async (): Promise<void> => {
       for await (const { key, tags } of pages) {
@@ -107,18 +109,38 @@ export class BuiltPages {
   async #baseline(items: Items): Promise<Baseline | undefined> {
     const prefix = this.#prefix;
     const key = `${prefix}build:${this.id}`;
-    const options = { ttl: buildMs, ...deadline };
-    let stamp = await items.get(key, deadline);
-    if (stamp === undefined && this.#stamp === undefined) {
-      await items.set(key, await currentStamp(items, prefix), { ifAbsent: true, ...options });
+    const options = { ttl: buildMs, ...regional(items), ...deadline };
+    let record = await items.lookup(key, deadline);
+    if (record.status === "MISS") {
+      if (!this.#stamps.has(clusterOf(record.loadStamp))) {
+        const first = { ifAbsent: true, ...options };
+        await items.set(key, await this.#firstStamp(items), first);
+      }
+      record = await items.lookup(key, { readMode: "linearizable", ...deadline });
     }
-    stamp ??= await items.get(key, { readMode: "linearizable", ...deadline });
-    this.#stamp ??= stamp;
+    const hit = record.status === "HIT" ? record : undefined;
+    const cluster = clusterOf(record.status === "HIT" ? record.version : record.loadStamp);
+    if (hit && !this.#stamps.has(cluster)) this.#stamps.set(cluster, hit.value);
     // A new instance stores a new stamp if it finds none, without knowing that one was lost.
-    if (stamp !== this.#stamp && stamp !== lost) {
+    if (hit?.value !== this.#stamps.get(cluster) && hit?.value !== lost) {
       await items.set(key, lost, options);
       return undefined;
     }
-    return typeof stamp === "number" ? { prefix, stamp, ttlMs: buildMs } : undefined;
+    if (typeof hit?.value !== "number") return undefined;
+    return { prefix, stamp: storedStamp(hit.value, hit), ttlMs: buildMs };
   }
+
+  /**
+   * After the build, the present stamp is valid only together with the records of the revalidations
+   * in between. Under a `ttl_max` these may have expired, or be in another region, so every
+   * invalidation in the cluster's history has to count.
+   */
+  async #firstStamp(items: Items): Promise<number> {
+    if (items.rules?.ttlMaxMs !== undefined && !isBuilding()) return earliestStamp;
+    return unmarked(await currentStamp(items, this.#prefix));
+  }
+}
+
+function isBuilding(): boolean {
+  return process.env["NEXT_PHASE"] === "phase-production-build";
 }

@@ -2,6 +2,7 @@
 // reject: on failure, Next.js renders instead. Entries of earlier releases have different keys and
 // no record of when their render began, and are never read.
 
+import { unmarked } from "../../sdk/failover/cluster-marks.js";
 import { anyValue } from "../any-value.js";
 import { type CacheSource, ItemSource, isAway } from "../item-source.js";
 import { RecentStamps } from "./recent-stamps.js";
@@ -25,8 +26,10 @@ import {
   digest,
   expiryTag,
   type Items,
+  isLinked,
   slotPrefix,
   staleTag,
+  storedStamp,
   tagsPerItemMax,
   writeGuards,
 } from "./tag-guards.js";
@@ -162,7 +165,7 @@ export class NextItems {
       if (lookup.status === "HIT") {
         const { content, tags, renderMs, baseline } = lookup.value as Stored<Content>;
         const freshness = await this.freshness(items, {
-          baseline,
+          baseline: { ...baseline, stamp: storedStamp(baseline.stamp, lookup) },
           tagLists: [tags, readerTags],
           ageMs: lookup.ageMs + renderMs,
         });
@@ -199,11 +202,12 @@ export class NextItems {
           ? await this.#borrowBaseline(items, name, written, ttlMs)
           : { prefix, stamp, ttlMs };
       if (baseline === undefined) {
-        await items.delete(key, deadline);
+        await items.invalidateKeys([key], { local: true, ...deadline });
         return;
       }
       const renderMs = Math.max(0, Math.ceil(clock() - beganAt));
-      const stored: Stored<Content> = { content, tags, renderMs, baseline };
+      const own = { ...baseline, stamp: unmarked(baseline.stamp) };
+      const stored: Stored<Content> = { content, tags, renderMs, baseline: own };
       const guards = guardedTags([tags, start?.readerTags ?? []]).map((list) =>
         writeGuards(items, baseline, list),
       );
@@ -267,6 +271,8 @@ export class NextItems {
     if (soft.every(isOverdue)) return "expired";
     if (soft.some((record) => hasExpiredEarlier(record, ageMs))) return "expired";
     const overdue = soft.filter(isOverdue).map(({ tag }) => [tag]);
+    // A revalidation in another region leaves no record here.
+    if (isLinked(items)) overdue.push(tags.filter((tag) => !soft.some((one) => one.tag === tag)));
     return (await holds(staleTag, overdue)) ? "stale" : "expired";
   }
 

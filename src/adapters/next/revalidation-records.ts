@@ -3,7 +3,16 @@
 // carry: the call's `expire`, and its time, for content rendered before any read from the cluster.
 // The format is that of earlier releases, whose instances rely on these records alone.
 
-import { deadline, digest, expiryTag, type Items, isValidTag, staleTag } from "./tag-guards.js";
+import {
+  deadline,
+  digest,
+  expiryTag,
+  type Items,
+  isLinked,
+  isValidTag,
+  regional,
+  staleTag,
+} from "./tag-guards.js";
 
 /** How long entries of a revalidated tag may be served stale while they are rendered again. */
 export type Durations = {
@@ -51,11 +60,16 @@ export async function applyRevalidation(
 ): Promise<void> {
   const kind = durations === undefined || durations.expire === 0 ? "expired" : "stale";
   const expire = durations?.expire;
+  // Links do not carry `expire`, so another region would apply that of its own last revalidation.
+  // Without a record it expires the entries at once.
+  const isShort = remainingMs({ expire, ageMs: 0 }) < (items.rules?.ttlMaxMs ?? 0);
+  const supersedesRemote = kind === "stale" && isShort && isLinked(items);
   const write = async (tag: string): Promise<void> => {
     const [last] = kind === "stale" ? await readRecord(items, kind, tag) : [];
     const earlier = last === undefined ? [] : callsToKeep(last, { expire, ageMs: 0 });
     const stored: Stored = { expire, isApplied: true, earlier };
-    await items.set(keyOf(kind, tag), stored, { ttl: recordMs });
+    if (supersedesRemote) await items.delete(keyOf(kind, tag));
+    await items.set(keyOf(kind, tag), stored, { ttl: recordMs, ...regional(items) });
   };
   await Promise.all(tags.map(write));
   await invalidate(items, kind, tags);
@@ -130,7 +144,8 @@ export async function applyLegacyRecords(
     await items.invalidateTags([(kind === "stale" ? staleTag : expiryTag)(tag)], deadline);
     const remaining = expire === undefined ? undefined : Math.max(0, expire - ageMs / 1000);
     const stored: Stored = { expire: remaining, isApplied: true };
-    await items.set(keyOf(kind, tag), stored, { ttl: recordMs, ifVersion: version, ...deadline });
+    const options = { ttl: recordMs, ifVersion: version, ...regional(items), ...deadline };
+    await items.set(keyOf(kind, tag), stored, options);
   });
   await Promise.all(applied);
   return pending.length > 0;

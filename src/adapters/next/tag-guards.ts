@@ -5,7 +5,13 @@
 // evicted guard is simply rewritten.
 
 import { createHash } from "node:crypto";
-import type { NamespaceClient } from "../../sdk/index.js";
+import {
+  clusterOf,
+  marked,
+  unconditionalStamp,
+  unmarked,
+} from "../../sdk/failover/cluster-marks.js";
+import type { NamespaceClient, SetOptions } from "../../sdk/index.js";
 
 export type Items = NamespaceClient<unknown>;
 
@@ -41,6 +47,20 @@ export async function currentStamp(items: Items, prefix: string): Promise<number
   return Math.max(1, lookup.status === "MISS" ? lookup.loadStamp : lookup.version);
 }
 
+/** Stamps are stored unmarked, since each client numbers the clusters differently. */
+export function storedStamp(stamp: number, item: { readonly version: number }): number {
+  return marked(stamp, clusterOf(item.version));
+}
+
+export function isLinked(items: Items): boolean {
+  return items.rules?.link !== undefined;
+}
+
+/** Options for a record of this region: writing it must not remove those of other regions. */
+export function regional(items: Items): SetOptions {
+  return isLinked(items) ? { loadStamp: unconditionalStamp } : {};
+}
+
 export function isValidTag(tag: string): boolean {
   return tag !== "" && tag.isWellFormed() && Buffer.byteLength(tag) <= tagBytesMax;
 }
@@ -69,8 +89,10 @@ export async function areUnchanged(
   tags: readonly string[],
 ): Promise<boolean> {
   const results = groupsOf(tags).map(async (group) => {
-    const since = await items.get(keyOf(baseline, group), deadline);
-    if (typeof since === "number" && since <= baseline.stamp) return true;
+    const guard = await items.lookup(keyOf(baseline, group), deadline);
+    if (guard.status === "HIT" && clusterOf(guard.version) === clusterOf(baseline.stamp)) {
+      if (typeof guard.value === "number" && guard.value <= unmarked(baseline.stamp)) return true;
+    }
     return writeGuard(items, baseline, group);
   });
   return (await Promise.all(results)).every(Boolean);
@@ -89,7 +111,7 @@ async function writeGuard(items: Items, baseline: Baseline, tags: string[]): Pro
   const { stamp, ttlMs: ttl } = baseline;
   // The cluster tracks deletes in buckets that all keys share: they would soon refuse every stamp.
   const options = { tags, loadStamp: stamp, ignoreDeletes: true, ttl, ...deadline };
-  return (await items.set(keyOf(baseline, tags), stamp, options)).stored;
+  return (await items.set(keyOf(baseline, tags), unmarked(stamp), options)).stored;
 }
 
 function keyOf({ prefix }: Baseline, tags: readonly string[]): string {

@@ -65,7 +65,8 @@ function namespaceSummary(record: NamespaceRecord): cache.v1.NamespaceSummary.$P
   const { name, version: configVersion, generation, config } = record;
   const mode = readModeOf(record);
   const rules = { droppable: isDroppable(config), ttlNegativeMs: config.ttlNegativeMs };
-  const summary = { name, configVersion, generation, ...rules };
+  const link = config.link === "none" ? "" : config.link;
+  const summary = { name, configVersion, generation, link, ttlMaxMs: config.ttlMaxMs, ...rules };
   if (mode === "linearizable") return summary;
   return { ...summary, readMode: readModes[mode], maxStalenessMs: config.maxStalenessMs };
 }

@@ -3,6 +3,7 @@
 // needs to know about links.
 
 import type { ControlState } from "../../control/state/control-state.js";
+import { isCoordination } from "../../model/coordination/coordinate.js";
 import {
   type DataRecord,
   type LinkedNames,
@@ -10,6 +11,7 @@ import {
   recordsIn,
 } from "../../model/data-record.js";
 import type { NamespaceId } from "../../model/ids.js";
+import type { LinkMode } from "../../model/namespace-config.js";
 import { homeTagOf } from "../../model/one-slot.js";
 import type { SlotRange } from "../../model/shard-map.js";
 import type { MutationRequest, ShardStore } from "../../model/shard-store.js";
@@ -18,7 +20,7 @@ import { slotCount } from "../../model/slot.js";
 type LinkedNamespace = {
   readonly id: NamespaceId;
   readonly name: string;
-  readonly sendsWrites: boolean;
+  readonly mode: LinkMode;
   /** The length of the hidden hash tag of `one_slot`, which differs between clusters. */
   readonly prefixLength: number;
 };
@@ -48,7 +50,7 @@ export function linkedIn(namespaces: ControlState["namespaces"]): Linked {
   for (const { id, name, config } of namespaces.values()) {
     if (config.link === "none") continue;
     const prefixLength = config.oneSlot ? homeTagOf(id).length : 0;
-    linked.set(id, { id, name, sendsWrites: config.link === "writes", prefixLength });
+    linked.set(id, { id, name, mode: config.link, prefixLength });
   }
   linkedCache.set(namespaces, linked);
   return linked;
@@ -71,7 +73,7 @@ export class LinkRecords {
   }
 
   sendsWrites(namespace: NamespaceId): boolean {
-    return this.#linked.size > 0 && this.#linked.get(namespace)?.sendsWrites === true;
+    return this.#linked.size > 0 && this.#linked.get(namespace)?.mode === "writes";
   }
 
   /**
@@ -102,7 +104,11 @@ export class LinkRecords {
       request.kind === "fill" || (request.kind === "set" && request.loadStamp !== undefined);
     // ⚑ link-fills-stay
     if (isFill) return [];
-    const deleted = recreated.length === 0 ? [] : this.#names(id, { keys: recreated });
+    // Each region counts its own rate limits. An invalidation would reset the others' counters.
+    const call = request.kind === "step" ? request.call : undefined;
+    if (call instanceof Uint8Array && isCoordination(call)) return [];
+    const isNet = this.#linked.get(id)?.mode === "net-deletes";
+    const deleted = isNet || recreated.length === 0 ? [] : this.#names(id, { keys: recreated });
     return [...deleted, ...this.#namesIn(records)];
   }
 

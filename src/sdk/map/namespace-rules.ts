@@ -1,5 +1,5 @@
-// The client's copy of the namespace settings that control negative caching and the handling of
-// values that cannot be stored. Topology messages update it.
+// The client's copy of the namespace settings that control negative caching, failover and the
+// handling of values that cannot be stored. Topology messages update it.
 
 import type { cache } from "../../gen/messages.js";
 
@@ -8,6 +8,10 @@ export type NamespaceRules = {
   readonly droppable: boolean;
   /** For how long it is remembered that the origin lacks a value; 0 = not at all. */
   readonly negativeMs: number;
+  /** The setting `link`; absent if the namespace is not linked. */
+  readonly link?: string;
+  /** The setting `ttl_max`, if there is one. */
+  readonly ttlMaxMs?: number;
 };
 
 /** By name. Nodes of the first releases tell none. */
@@ -24,9 +28,14 @@ export function rulesAfter(
   if (changed.length + removed.length === 0) return before;
   const rules = new Map(before);
   for (const name of removed) rules.delete(name);
-  for (const { name, droppable, ttlNegativeMs } of changed) {
+  for (const { name, droppable, ttlNegativeMs, link, ttlMaxMs } of changed) {
     if (ttlNegativeMs === undefined || ttlNegativeMs === null) continue;
-    rules.set(name ?? "", { droppable: droppable ?? false, negativeMs: ttlNegativeMs });
+    const optional = { ...(link ? { link } : {}), ...(ttlMaxMs ? { ttlMaxMs } : {}) };
+    rules.set(name ?? "", {
+      droppable: droppable ?? false,
+      negativeMs: ttlNegativeMs,
+      ...optional,
+    });
   }
   return rules;
 }
