@@ -1,39 +1,68 @@
-// `cachectl link`: shows the state and lag of invalidation forwarding to the clusters of other
-// regions.
+// `cachectl link`: shows and removes the links that forward invalidations between this cluster and
+// those of other regions.
 
 import type { Command } from "commander";
+import type { IncomingLinkView, LinkView } from "../../src/sdk/index.js";
+import type { Context } from "../context.js";
 import { durationText, table } from "../output/table.js";
-import type { RegisterVerb } from "../verb.js";
+import { argument, type RegisterVerb } from "../verb.js";
 
 const noLinksText =
   "This cluster forwards invalidations to no other clusters. `holdfast link` adds them when " +
   "it starts.";
 
 export function addLink(program: Command, register: RegisterVerb): void {
-  const status = program
+  const link = program
     .command("link")
-    .description("inspect the links (`holdfast link`) that invalidate other regions' clusters")
+    .description("manage the links (`holdfast link`) to and from other regions' clusters");
+  const status = link
     .command("status")
-    .description("show the state and lag of invalidation forwarding to each cluster");
-  register(status, async (context) => {
+    .description("show the state and lag of each link")
+    .option("--incoming", "only links from other clusters, which JSON output otherwise omits");
+  register<{ readonly incoming?: boolean }>(status, async (context, call) => {
+    const incoming = await context.ask("links", (admin, how) => admin.incomingLinks(how));
+    const below = incoming.length === 0 ? [] : [incomingTable(context, incoming)];
+    if (call.options.incoming) {
+      return context.emit(incoming, () => below[0] ?? "No other cluster is linked to this one.");
+    }
     const links = await context.ask("links", (admin, how) => admin.links(how));
-    const { green, red } = context.colours;
-    return context.emit(links, () => {
-      if (links.length === 0) return noLinksText;
-      return table(
-        [
-          { head: "LINK" },
-          { head: "STATE" },
-          { head: "LAG", align: "right" },
-          { head: "PENDING", align: "right" },
-          { head: "ERROR" },
-        ],
-        links.map(({ name, isConnected, lagMs, pending, error }) => {
-          const failure = isConnected ? "stalled" : "no worker";
-          const state = error === null ? green("ok") : red(failure);
-          return [name, state, durationText(lagMs), pending, error ?? ""];
-        }),
-      );
-    });
+    return context.emit(links, () => [outgoingTable(context, links), ...below].join("\n\n"));
   });
+  const remove = link
+    .command("remove")
+    .description("end the links to and from a cluster; stop their workers first")
+    .argument("<name>", "a name from `link status`");
+  register(remove, async (context, call) => {
+    const name = argument(call, 0);
+    await context.change("removing the link", context.client.admin.removeLink(name));
+    return context.emit({ removed: name }, () => `removed link ${name}`);
+  });
+}
+
+function outgoingTable({ colours: { green, red } }: Context, links: readonly LinkView[]): string {
+  if (links.length === 0) return noLinksText;
+  return table(
+    [
+      { head: "LINK" },
+      { head: "STATE" },
+      { head: "LAG", align: "right" },
+      { head: "PENDING", align: "right" },
+      { head: "ERROR" },
+    ],
+    links.map(({ name, isConnected, lagMs, pending, error }) => {
+      const failure = isConnected ? "stalled" : "no worker";
+      const state = error === null ? green("ok") : red(failure);
+      return [name, state, durationText(lagMs), pending, error ?? ""];
+    }),
+  );
+}
+
+function incomingTable({ colours }: Context, links: readonly IncomingLinkView[]): string {
+  return table(
+    [{ head: "INCOMING" }, { head: "STATE" }, { head: "LAG", align: "right" }, { head: "SOURCE" }],
+    links.map(({ name, isConnected, lagMs, address }) => {
+      const state = isConnected ? colours.green("connected") : colours.red("no heartbeat");
+      return [name, state, durationText(lagMs), address];
+    }),
+  );
 }

@@ -71,9 +71,12 @@ function statusRecord(status: ClusterStatus) {
   const doubt = asOf === undefined || asOf.confirmed ? {} : { asOf };
   const versions = { version, nextVersion, nextVersionWaitsFor };
   const regions = status.regions === null ? {} : { regions: status.regions };
-  const { recovering, disks = [] } = status;
+  const { recovering, disks = [], linkProblems = [] } = status;
   const waits = recovering.length === 0 ? {} : { recovering };
-  const troubles = disks.length === 0 ? {} : { disks };
+  const troubles = {
+    ...(disks.length > 0 && { disks }),
+    ...(linkProblems.length > 0 && { linkProblems }),
+  };
   const head = { clusterId, leader, term, mapVersion, nodes, shards, ...waits, ...troubles };
   const { redisRejections = {} } = status;
   const slowNodes = slowNodeProblems(status.delays ?? []).map(({ text }) => text);

@@ -56,8 +56,8 @@ export const guarantees: Readonly<Record<InvariantName, string>> = {
   I32: "a lock has one holder, and fencing tokens increase",
   I33: "rate limits admit no more than their maximum",
   I49: "no old value is read in a linked region after its receipt",
-  I50: "linked clusters converge once their links are idle",
-  I51: "a link has no gap unless a shard has lost data",
+  I50: "linked clusters converge once their links are idle, or else within ttl_max",
+  I51: "a link has a gap only where entries were lost, and a gap spares unevictable items",
   I52: "links fall silent, and a partition delays only its own",
   I53: "only an operator deletes a journal that may have writes which its shard lacks",
 };

@@ -68,6 +68,10 @@ extraArgs: []
 
 # Runs `holdfast link` if a target is set. See docs/operations/multi-region.md.
 link:
+  # This region's name in the targets.
+  name: ""
+  # A second worker keeps the links up while one fails, and doubles their traffic.
+  workers: 1
   # The other regions' clusters by name, with the fields of the worker's file. `secret` names a
   # Secret with that cluster's ca.pem and a token, as in {us: {cache: "us.example:7401", secret: us}}.
   targets: {}

@@ -159,6 +159,13 @@ groups:
         annotations:
           summary: "Invalidations for link {{ $labels.link }} are {{ $value | humanizeDuration }} behind, so that region may serve old values"
           runbook: Run `cachectl link status` for the cause. Check the link worker, the network to the target, and its database replicas.
+      - alert: HoldfastIncomingLinkLagging
+        expr: max by (link) (holdfast_link_incoming_lag_seconds) > 30
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "Invalidations from {{ $labels.link }} are {{ $value | humanizeDuration }} behind, so this region may serve old values"
+          runbook: Run `cachectl link status` here and in that region. If it is gone for good, run `cachectl link remove`.
       - alert: HoldfastCertificateExpires
         expr: holdfast_certificate_expires_seconds - time() < 14 * 86400
         labels: { severity: warning }

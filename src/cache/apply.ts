@@ -120,6 +120,12 @@ export function applyRecord(state: ShardState, record: DataRecord, context: Appl
     case "link":
       state.links.add(sequence, record);
       return;
+    case "link-positions":
+      state.links.store(record.positions);
+      return;
+    case "invalidate-expiring":
+      running(state, record.namespace, record.kind).stamps.invalidateExpiring(sequence);
+      return;
     case "group":
     case "paged-group":
       applyGroup(state, record, context);

@@ -1,19 +1,42 @@
 // A log of a shard's latest invalidations, for forwarding to the clusters of other regions
 // (PROTOCOL §20). It is replicated with the shard's metadata, so it survives moves, splits and
-// restarts, and other writes do not displace its entries.
+// restarts, and other writes do not displace its entries. It also holds the links' positions.
 
+import { Reader } from "../base/binary.js";
 import { RingBuffer } from "../base/ring-buffer.js";
-import { bytes, counter, list, message, struct, type ValueOf } from "../base/shape.js";
+import {
+  bytes,
+  counter,
+  list,
+  message,
+  optional,
+  pair,
+  since,
+  struct,
+  text,
+  type ValueOf,
+} from "../base/shape.js";
 import { type LinkedNames, type LinkRecord, linkedNames } from "../model/data-record.js";
 import type { Sequence } from "../model/ids.js";
+import { type StoredPosition, storedPosition } from "../model/links.js";
 import type { LinkLogView } from "../model/shard-store.js";
 
 const entry = struct({ sequence: counter<Sequence>(), encoded: bytes });
 type Entry = ValueOf<typeof entry>;
 
-export const linkTables = struct({ floor: counter<Sequence>(), entries: list(entry) });
+export const linkTables = struct({
+  floor: counter<Sequence>(),
+  entries: list(entry),
+  positions: since(5, optional(list(storedPosition)), undefined),
+  floors: since(5, list(pair(text(), counter<Sequence>())), []),
+});
 type LinkTables = ValueOf<typeof linkTables>;
-export const noLinkTables: LinkTables = { floor: 0 as Sequence, entries: [] };
+export const noLinkTables: LinkTables = {
+  floor: 0 as Sequence,
+  entries: [],
+  positions: undefined,
+  floors: [],
+};
 
 const namesMessage = message(linkedNames);
 /** Entries are packed into blocks, since an object for each would be most of their memory. */
@@ -28,19 +51,47 @@ type Block = {
 const blockBytes = 4096;
 /** An entry begins with its sequence (8 bytes) and its length (4 bytes). */
 const headerBytes = 12;
+/** The key of the floor that applies to every namespace. */
+const anyNamespace = "";
+/** Beyond this many namespaces, dropped entries count for all of them. */
+const floorsMax = 1024;
 
 export class LinkLog implements LinkLogView {
   readonly #blocks = new RingBuffer<Block>();
   #floor: Sequence;
   #bytes = 0;
+  #positions: LinkTables["positions"];
+  /**
+   * The last dropped entry by namespace. Older formats lack it, so all replicas begin to track it
+   * at the first record of positions.
+   */
+  readonly #floors: Map<string, Sequence>;
 
-  constructor({ floor, entries }: LinkTables = noLinkTables) {
+  constructor({ floor, entries, positions, floors }: LinkTables = noLinkTables) {
     this.#floor = floor;
+    this.#positions = positions;
+    this.#floors = new Map(floors);
     for (const { sequence, encoded } of entries) this.#push(sequence, encoded);
   }
 
   get floor(): Sequence {
     return this.#floor;
+  }
+
+  floorOf(namespace: string): Sequence {
+    // ⚑ link-floor-by-namespace
+    if (this.#positions === undefined) return this.#floor;
+    const floors = this.#floors;
+    return Math.max(floors.get(anyNamespace) ?? 0, floors.get(namespace) ?? 0) as Sequence;
+  }
+
+  get positions(): readonly StoredPosition[] | undefined {
+    return this.#positions;
+  }
+
+  store(positions: readonly StoredPosition[]): void {
+    if (this.#positions === undefined) this.#floors.set(anyNamespace, this.#floor);
+    this.#positions = positions;
   }
 
   get newest(): Sequence {
@@ -55,6 +106,7 @@ export class LinkLog implements LinkLogView {
       if (block === undefined) return;
       // ⚑ link-log-has-a-floor
       this.#floor = sequenceAt(block, block.start);
+      if (this.#positions !== undefined) this.#raiseFloorOf(nameAt(block, block.start));
       const size = sizeAt(block, block.start);
       this.#bytes -= size;
       block.start += size;
@@ -69,7 +121,13 @@ export class LinkLog implements LinkLogView {
   }
 
   tables(): LinkTables {
-    return { floor: this.#floor, entries: [...this.#entriesAfter(-1)] };
+    const entries = [...this.#entriesAfter(-1)];
+    return { floor: this.#floor, entries, positions: this.#positions, floors: [...this.#floors] };
+  }
+
+  #raiseFloorOf(name: string): void {
+    const hasRoom = this.#floors.has(name) || this.#floors.size < floorsMax;
+    this.#floors.set(hasRoom ? name : anyNamespace, this.#floor);
   }
 
   /** The bytes stay valid, because a block is only appended to. */
@@ -116,6 +174,11 @@ export class LinkLog implements LinkLogView {
 
 function sequenceAt({ view }: Block, offset: number): Sequence {
   return view.getFloat64(offset) as Sequence;
+}
+
+/** The namespace is the first field of an entry. */
+function nameAt({ view }: Block, offset: number): string {
+  return new Reader(new Uint8Array(view.buffer, offset + headerBytes)).string();
 }
 
 function sizeAt({ view }: Block, offset: number): number {

@@ -73,6 +73,7 @@ import { encodeTables, loadTables } from "./tables-codec.js";
 import { WaitingItems } from "./waiting-items.js";
 import { copyOf, hottestOf, keysFrom, namesFrom, pick, walkFrom } from "./walk.js";
 import { evaluate } from "./write/evaluate.js";
+import { mayRenewTo } from "./write/renewal.js";
 
 export type ShardStoreOptions = StateBasis & {
   readonly past: PastCounts;
@@ -242,7 +243,7 @@ export class CacheShardStore implements ShardStore {
     const lease = leases.at(hash);
     // A lease from before an invalidation of the namespace could not be redeemed.
     const namespace = this.#state.namespace(name.namespace);
-    const all = Math.max(namespace?.stamps.all ?? 0, namespace?.soft.all ?? 0);
+    const all = Math.max(namespace?.stamps.allLoads ?? 0, namespace?.soft.all ?? 0);
     // ⚑ void-load-lease-is-free
     if (lease !== undefined && lease.until > now && lease.stamp >= all) return { kind: "taken" };
     if (lease === undefined && leases.isCrowded(now)) return { kind: "crowded" };
@@ -264,6 +265,10 @@ export class CacheShardStore implements ShardStore {
     // What only reads may run on a copy, where the next record has nothing to do with it.
     if (request.kind !== "step" || !request.isRead) this.#state.asked = true;
     return evaluate(this.#state, request, context, this.#steps);
+  }
+
+  mayRenewTo(id: NamespaceId, expiresAt: ShardTime, now: ShardTime): boolean {
+    return mayRenewTo(this.#state, id, expiresAt - now);
   }
 
   decidePlain(item: PlainItem): readonly Eviction[] | undefined {
@@ -290,6 +295,7 @@ export class CacheShardStore implements ShardStore {
       case "drop":
       case "invalidate-tag":
       case "invalidate-namespace":
+      case "invalidate-expiring":
       case "tag-floor":
       case "fence":
         this.#sweeper.note(sequence);

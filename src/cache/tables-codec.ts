@@ -35,7 +35,13 @@ const common = {
 };
 const stamp = counter<Sequence>();
 // ⚑ tables-namespace-stamps
-const commonStamps = { all: stamp, floor: stamp, floorRaisedAt: stamp, newest: stamp };
+const commonStamps = {
+  all: stamp,
+  floor: stamp,
+  floorRaisedAt: stamp,
+  newest: stamp,
+  expiring: since(5, stamp, 0 as Sequence),
+};
 
 const sharedNamespace = struct({ ...common, stamps: struct(commonStamps), soft: softMarks });
 

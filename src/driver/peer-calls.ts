@@ -76,6 +76,7 @@ const methods = [
   "data-commands",
   "invalidation-long-poll",
   "answers-lost",
+  "link-heartbeat",
 ] as const;
 export type CallMethod = (typeof methods)[number];
 

@@ -311,6 +311,9 @@ export namespace cache {
             /** GetStatusResponse disks. */
             disks: cache.v1.DiskStatus[];
 
+            /** A description of each late or dead link to or from another cluster. */
+            linkProblems: string[];
+
             /**
              * Creates a new GetStatusResponse instance using the specified properties.
              * @param [properties] Properties to set
@@ -408,6 +411,9 @@ export namespace cache {
 
                 /** GetStatusResponse disks */
                 disks?: (cache.v1.DiskStatus.$Properties[]|null)|undefined;
+
+                /** A description of each late or dead link to or from another cluster. */
+                linkProblems?: (string[]|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -6331,6 +6337,160 @@ export namespace cache {
 
             /** Shape of a ListRegionsResponse. */
             type $Shape = cache.v1.ListRegionsResponse.$Properties;
+        }
+
+        /**
+         * Properties of an AddLinksRequest.
+         * @deprecated Use cache.v1.AddLinksRequest.$Properties instead.
+         */
+        interface IAddLinksRequest extends cache.v1.AddLinksRequest.$Properties {
+        }
+
+        /** Represents an AddLinksRequest. */
+        class AddLinksRequest {
+
+            /**
+             * Constructs a new AddLinksRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.AddLinksRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** AddLinksRequest names. */
+            names: string[];
+
+            /** AddLinksRequest requestId. */
+            requestId: string;
+
+            /** AddLinksRequest basisIndex. */
+            basisIndex: number;
+
+            /**
+             * Creates a new AddLinksRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns AddLinksRequest instance
+             */
+            static create(properties: cache.v1.AddLinksRequest.$Shape): cache.v1.AddLinksRequest & cache.v1.AddLinksRequest.$Shape;
+            static create(properties?: cache.v1.AddLinksRequest.$Properties): cache.v1.AddLinksRequest;
+
+            /**
+             * Encodes the specified AddLinksRequest message. Does not implicitly {@link cache.v1.AddLinksRequest.verify|verify} messages.
+             * @param message AddLinksRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.AddLinksRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an AddLinksRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.AddLinksRequest & cache.v1.AddLinksRequest.$Shape} AddLinksRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.AddLinksRequest & cache.v1.AddLinksRequest.$Shape;
+        }
+
+        namespace AddLinksRequest {
+
+            /** Properties of an AddLinksRequest. */
+            interface $Properties {
+
+                /** AddLinksRequest names */
+                names?: (string[]|null)|undefined;
+
+                /** AddLinksRequest requestId */
+                requestId?: (string|null)|undefined;
+
+                /** AddLinksRequest basisIndex */
+                basisIndex?: (number|null)|undefined;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of an AddLinksRequest. */
+            type $Shape = cache.v1.AddLinksRequest.$Properties;
+        }
+
+        /**
+         * Properties of a RemoveLinkRequest.
+         * @deprecated Use cache.v1.RemoveLinkRequest.$Properties instead.
+         */
+        interface IRemoveLinkRequest extends cache.v1.RemoveLinkRequest.$Properties {
+        }
+
+        /** Represents a RemoveLinkRequest. */
+        class RemoveLinkRequest {
+
+            /**
+             * Constructs a new RemoveLinkRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.RemoveLinkRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** RemoveLinkRequest name. */
+            name: string;
+
+            /** RemoveLinkRequest requestId. */
+            requestId: string;
+
+            /** RemoveLinkRequest basisIndex. */
+            basisIndex: number;
+
+            /**
+             * Creates a new RemoveLinkRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns RemoveLinkRequest instance
+             */
+            static create(properties: cache.v1.RemoveLinkRequest.$Shape): cache.v1.RemoveLinkRequest & cache.v1.RemoveLinkRequest.$Shape;
+            static create(properties?: cache.v1.RemoveLinkRequest.$Properties): cache.v1.RemoveLinkRequest;
+
+            /**
+             * Encodes the specified RemoveLinkRequest message. Does not implicitly {@link cache.v1.RemoveLinkRequest.verify|verify} messages.
+             * @param message RemoveLinkRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.RemoveLinkRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a RemoveLinkRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.RemoveLinkRequest & cache.v1.RemoveLinkRequest.$Shape} RemoveLinkRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.RemoveLinkRequest & cache.v1.RemoveLinkRequest.$Shape;
+        }
+
+        namespace RemoveLinkRequest {
+
+            /** Properties of a RemoveLinkRequest. */
+            interface $Properties {
+
+                /** RemoveLinkRequest name */
+                name?: (string|null)|undefined;
+
+                /** RemoveLinkRequest requestId */
+                requestId?: (string|null)|undefined;
+
+                /** RemoveLinkRequest basisIndex */
+                basisIndex?: (number|null)|undefined;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a RemoveLinkRequest. */
+            type $Shape = cache.v1.RemoveLinkRequest.$Properties;
         }
 
         /**
@@ -13150,6 +13310,15 @@ export namespace cache {
             /** Neither sends the invalidation to linked clusters nor waits for them. */
             local: boolean;
 
+            /** Set by link workers. The receipt then lists no shards. */
+            fromLink: boolean;
+
+            /**
+             * With `local` and the whole namespace: it replaces invalidations that a link has missed. From
+             * cluster version 5, it spares the items that a volatile eviction policy cannot evict.
+             */
+            gap: boolean;
+
             /**
              * Creates a new InvalidateRequest instance using the specified properties.
              * @param [properties] Properties to set
@@ -13205,6 +13374,15 @@ export namespace cache {
 
                 /** Neither sends the invalidation to linked clusters nor waits for them. */
                 local?: (boolean|null)|undefined;
+
+                /** Set by link workers. The receipt then lists no shards. */
+                fromLink?: (boolean|null)|undefined;
+
+                /**
+                 * With `local` and the whole namespace: it replaces invalidations that a link has missed. From
+                 * cluster version 5, it spares the items that a volatile eviction policy cannot evict.
+                 */
+                gap?: (boolean|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -13540,6 +13718,9 @@ export namespace cache {
             /** ListLinksResponse links. */
             links: cache.v1.ListLinksResponse.Link[];
 
+            /** ListLinksResponse incoming. */
+            incoming: cache.v1.ListLinksResponse.Incoming[];
+
             /**
              * Creates a new ListLinksResponse instance using the specified properties.
              * @param [properties] Properties to set
@@ -13574,6 +13755,9 @@ export namespace cache {
 
                 /** ListLinksResponse links */
                 links?: (cache.v1.ListLinksResponse.Link.$Properties[]|null)|undefined;
+
+                /** ListLinksResponse incoming */
+                incoming?: (cache.v1.ListLinksResponse.Incoming.$Properties[]|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -13676,6 +13860,291 @@ export namespace cache {
                 /** Shape of a Link. */
                 type $Shape = cache.v1.ListLinksResponse.Link.$Properties;
             }
+
+            /**
+             * Properties of an Incoming.
+             * @deprecated Use cache.v1.ListLinksResponse.Incoming.$Properties instead.
+             */
+            interface IIncoming extends cache.v1.ListLinksResponse.Incoming.$Properties {
+            }
+
+            /** A link from another cluster, as the responding node sees it. */
+            class Incoming {
+
+                /**
+                 * Constructs a new Incoming.
+                 * @param [properties] Properties to set
+                 */
+                constructor(properties?: cache.v1.ListLinksResponse.Incoming.$Properties);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+
+                /** Incoming name. */
+                name: string;
+
+                /** Incoming clusterId. */
+                clusterId: string;
+
+                /** The source's address in the worker's configuration. */
+                address: string;
+
+                /** Whether a heartbeat has arrived recently. */
+                connected: boolean;
+
+                /** The time since it was last caught up in all namespaces, or since this node expects it to be. */
+                lagMs: number;
+
+                /**
+                 * By linked namespace: every invalidation that the source's in-sync replicas had this many
+                 * milliseconds ago is applied here. Absent if unknown.
+                 */
+                caughtUpMs: { [k: string]: number };
+
+                /**
+                 * Creates a new Incoming instance using the specified properties.
+                 * @param [properties] Properties to set
+                 * @returns Incoming instance
+                 */
+                static create(properties: cache.v1.ListLinksResponse.Incoming.$Shape): cache.v1.ListLinksResponse.Incoming & cache.v1.ListLinksResponse.Incoming.$Shape;
+                static create(properties?: cache.v1.ListLinksResponse.Incoming.$Properties): cache.v1.ListLinksResponse.Incoming;
+
+                /**
+                 * Encodes the specified Incoming message. Does not implicitly {@link cache.v1.ListLinksResponse.Incoming.verify|verify} messages.
+                 * @param message Incoming message or plain object to encode
+                 * @param [writer] Writer to encode to
+                 * @returns Writer
+                 */
+                static encode(message: cache.v1.ListLinksResponse.Incoming.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+                /**
+                 * Decodes an Incoming message from the specified reader or buffer.
+                 * @param reader Reader or buffer to decode from
+                 * @param [length] Message length if known beforehand
+                 * @returns {cache.v1.ListLinksResponse.Incoming & cache.v1.ListLinksResponse.Incoming.$Shape} Incoming
+                 * @throws {Error} If the payload is not a reader or valid buffer
+                 * @throws {$protobuf.util.ProtocolError} If required fields are missing
+                 */
+                static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.ListLinksResponse.Incoming & cache.v1.ListLinksResponse.Incoming.$Shape;
+            }
+
+            namespace Incoming {
+
+                /** Properties of an Incoming. */
+                interface $Properties {
+
+                    /** Incoming name */
+                    name?: (string|null)|undefined;
+
+                    /** Incoming clusterId */
+                    clusterId?: (string|null)|undefined;
+
+                    /** The source's address in the worker's configuration. */
+                    address?: (string|null)|undefined;
+
+                    /** Whether a heartbeat has arrived recently. */
+                    connected?: (boolean|null)|undefined;
+
+                    /** The time since it was last caught up in all namespaces, or since this node expects it to be. */
+                    lagMs?: (number|null)|undefined;
+
+                    /**
+                     * By linked namespace: every invalidation that the source's in-sync replicas had this many
+                     * milliseconds ago is applied here. Absent if unknown.
+                     */
+                    caughtUpMs?: ({ [k: string]: number }|null)|undefined;
+
+                    /** Unknown fields preserved while decoding when enabled */
+                    $unknowns?: Uint8Array[];
+                }
+
+                /** Shape of an Incoming. */
+                type $Shape = cache.v1.ListLinksResponse.Incoming.$Properties;
+            }
+        }
+
+        /**
+         * Properties of a LinkHeartbeatRequest.
+         * @deprecated Use cache.v1.LinkHeartbeatRequest.$Properties instead.
+         */
+        interface ILinkHeartbeatRequest extends cache.v1.LinkHeartbeatRequest.$Properties {
+        }
+
+        /** Represents a LinkHeartbeatRequest. */
+        class LinkHeartbeatRequest {
+
+            /**
+             * Constructs a new LinkHeartbeatRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.LinkHeartbeatRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** The source cluster. `name` is optional, and identifies it even after it was rebuilt. */
+            clusterId: string;
+
+            /** LinkHeartbeatRequest name. */
+            name: string;
+
+            /** LinkHeartbeatRequest address. */
+            address: string;
+
+            /** The source's cluster id before it was rebuilt, if the worker knows it. */
+            replaces: string;
+
+            /** From the last response. Empty = the link has not caught up yet. */
+            clocks: { [k: string]: number };
+
+            /** When the link was last caught up, in milliseconds after that response arrived. May be negative. */
+            caughtUpAfterMs: number;
+
+            /** The namespaces in which it was not caught up then. */
+            rejected: string[];
+
+            /** Whether the worker has invalidated the namespaces in `missed`. */
+            flushed: boolean;
+
+            /**
+             * Creates a new LinkHeartbeatRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns LinkHeartbeatRequest instance
+             */
+            static create(properties: cache.v1.LinkHeartbeatRequest.$Shape): cache.v1.LinkHeartbeatRequest & cache.v1.LinkHeartbeatRequest.$Shape;
+            static create(properties?: cache.v1.LinkHeartbeatRequest.$Properties): cache.v1.LinkHeartbeatRequest;
+
+            /**
+             * Encodes the specified LinkHeartbeatRequest message. Does not implicitly {@link cache.v1.LinkHeartbeatRequest.verify|verify} messages.
+             * @param message LinkHeartbeatRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.LinkHeartbeatRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a LinkHeartbeatRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.LinkHeartbeatRequest & cache.v1.LinkHeartbeatRequest.$Shape} LinkHeartbeatRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.LinkHeartbeatRequest & cache.v1.LinkHeartbeatRequest.$Shape;
+        }
+
+        namespace LinkHeartbeatRequest {
+
+            /** Properties of a LinkHeartbeatRequest. */
+            interface $Properties {
+
+                /** The source cluster. `name` is optional, and identifies it even after it was rebuilt. */
+                clusterId?: (string|null)|undefined;
+
+                /** LinkHeartbeatRequest name */
+                name?: (string|null)|undefined;
+
+                /** LinkHeartbeatRequest address */
+                address?: (string|null)|undefined;
+
+                /** The source's cluster id before it was rebuilt, if the worker knows it. */
+                replaces?: (string|null)|undefined;
+
+                /** From the last response. Empty = the link has not caught up yet. */
+                clocks?: ({ [k: string]: number }|null)|undefined;
+
+                /** When the link was last caught up, in milliseconds after that response arrived. May be negative. */
+                caughtUpAfterMs?: (number|null)|undefined;
+
+                /** The namespaces in which it was not caught up then. */
+                rejected?: (string[]|null)|undefined;
+
+                /** Whether the worker has invalidated the namespaces in `missed`. */
+                flushed?: (boolean|null)|undefined;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a LinkHeartbeatRequest. */
+            type $Shape = cache.v1.LinkHeartbeatRequest.$Properties;
+        }
+
+        /**
+         * Properties of a LinkHeartbeatResponse.
+         * @deprecated Use cache.v1.LinkHeartbeatResponse.$Properties instead.
+         */
+        interface ILinkHeartbeatResponse extends cache.v1.LinkHeartbeatResponse.$Properties {
+        }
+
+        /** Represents a LinkHeartbeatResponse. */
+        class LinkHeartbeatResponse {
+
+            /**
+             * Constructs a new LinkHeartbeatResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.LinkHeartbeatResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** The monotonic clock of each node's process. */
+            clocks: { [k: string]: number };
+
+            /**
+             * The source may replace a cluster that had undelivered invalidations. The link is registered
+             * once the worker has invalidated these namespaces.
+             */
+            missed: string[];
+
+            /**
+             * Creates a new LinkHeartbeatResponse instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns LinkHeartbeatResponse instance
+             */
+            static create(properties: cache.v1.LinkHeartbeatResponse.$Shape): cache.v1.LinkHeartbeatResponse & cache.v1.LinkHeartbeatResponse.$Shape;
+            static create(properties?: cache.v1.LinkHeartbeatResponse.$Properties): cache.v1.LinkHeartbeatResponse;
+
+            /**
+             * Encodes the specified LinkHeartbeatResponse message. Does not implicitly {@link cache.v1.LinkHeartbeatResponse.verify|verify} messages.
+             * @param message LinkHeartbeatResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.LinkHeartbeatResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a LinkHeartbeatResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.LinkHeartbeatResponse & cache.v1.LinkHeartbeatResponse.$Shape} LinkHeartbeatResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.LinkHeartbeatResponse & cache.v1.LinkHeartbeatResponse.$Shape;
+        }
+
+        namespace LinkHeartbeatResponse {
+
+            /** Properties of a LinkHeartbeatResponse. */
+            interface $Properties {
+
+                /** The monotonic clock of each node's process. */
+                clocks?: ({ [k: string]: number }|null)|undefined;
+
+                /**
+                 * The source may replace a cluster that had undelivered invalidations. The link is registered
+                 * once the worker has invalidated these namespaces.
+                 */
+                missed?: (string[]|null)|undefined;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a LinkHeartbeatResponse. */
+            type $Shape = cache.v1.LinkHeartbeatResponse.$Properties;
         }
 
         /**
@@ -15006,12 +15475,21 @@ export namespace cache {
             /**
              * First request only: the subscriber forwards invalidations to the linked cluster of this name,
              * and needs the role writer on all namespaces. It gets only the events that namespaces' `link`
-             * settings select. A gap, including a position of 0, comes with an event for each such namespace.
+             * settings select. A gap comes with an event for each namespace that it concerns.
              */
             link: string;
 
             /** SubscribeRequest report. */
             report?: (cache.v1.LinkReport|null)|undefined;
+
+            /**
+             * With `link`: the cluster that the worker's positions refer to. From cluster version 5, its
+             * reported positions are stored, and a position of 0 resumes from there.
+             */
+            linkClusterId: string;
+
+            /** With `link`: without any position, start at the beginning of the log instead of with a gap. */
+            linkFromStart: boolean;
 
             /**
              * Creates a new SubscribeRequest instance using the specified properties.
@@ -15094,12 +15572,21 @@ export namespace cache {
                 /**
                  * First request only: the subscriber forwards invalidations to the linked cluster of this name,
                  * and needs the role writer on all namespaces. It gets only the events that namespaces' `link`
-                 * settings select. A gap, including a position of 0, comes with an event for each such namespace.
+                 * settings select. A gap comes with an event for each namespace that it concerns.
                  */
                 link?: (string|null)|undefined;
 
                 /** SubscribeRequest report */
                 report?: (cache.v1.LinkReport.$Properties|null)|undefined;
+
+                /**
+                 * With `link`: the cluster that the worker's positions refer to. From cluster version 5, its
+                 * reported positions are stored, and a position of 0 resumes from there.
+                 */
+                linkClusterId?: (string|null)|undefined;
+
+                /** With `link`: without any position, start at the beginning of the log instead of with a gap. */
+                linkFromStart?: (boolean|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -15356,6 +15843,9 @@ export namespace cache {
                 /** Only for links: the invalidation marks items stale instead of removing them. */
                 soft: boolean;
 
+                /** Only for links: it replaces unknown invalidations; see InvalidateRequest. */
+                gap: boolean;
+
                 /** Event target. */
                 target?: ("key"|"tag"|"wholeNamespace"|"lostAfter")|undefined;
 
@@ -15415,6 +15905,9 @@ export namespace cache {
                     /** Only for links: the invalidation marks items stale instead of removing them. */
                     soft?: (boolean|null)|undefined;
 
+                    /** Only for links: it replaces unknown invalidations; see InvalidateRequest. */
+                    gap?: (boolean|null)|undefined;
+
                     /** Event target */
                     target?: ("key"|"tag"|"wholeNamespace"|"lostAfter")|undefined;
 
@@ -15431,6 +15924,7 @@ export namespace cache {
                   lostAfter?: number|null|undefined;
                   sequence?: number|null|undefined;
                   soft?: boolean|null|undefined;
+                  gap?: boolean|null|undefined;
                   $unknowns?: Uint8Array[];
                 } & (
                   ({ target?: undefined; key?: null; tag?: null; wholeNamespace?: null; lostAfter?: null }|{ target?: "key"; key: Uint8Array; tag?: null; wholeNamespace?: null; lostAfter?: null }|{ target?: "tag"; key?: null; tag: string; wholeNamespace?: null; lostAfter?: null }|{ target?: "wholeNamespace"; key?: null; tag?: null; wholeNamespace: boolean; lostAfter?: null }|{ target?: "lostAfter"; key?: null; tag?: null; wholeNamespace?: null; lostAfter: number })

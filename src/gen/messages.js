@@ -323,6 +323,7 @@ export const cache = $root.cache = (() => {
                 this.redisRejections = [];
                 this.recovering = [];
                 this.disks = [];
+                this.linkProblems = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -351,6 +352,7 @@ export const cache = $root.cache = (() => {
             GetStatusResponse.prototype.redisRejections = $util.emptyArray;
             GetStatusResponse.prototype.recovering = $util.emptyArray;
             GetStatusResponse.prototype.disks = $util.emptyArray;
+            GetStatusResponse.prototype.linkProblems = $util.emptyArray;
 
             let $oneOfFields;
 
@@ -442,6 +444,9 @@ export const cache = $root.cache = (() => {
                         $root.cache.v1.NodeDelays.encode(message.delays[i], writer.uint32(482).fork(), _depth + 1).ldelim();
                 if (message.itemBytes != null && $Object.hasOwnProperty.call(message, "itemBytes"))
                     writer.uint32(488).uint64(message.itemBytes);
+                if (message.linkProblems != null && message.linkProblems.length)
+                    for (let i = 0; i < message.linkProblems.length; ++i)
+                        writer.uint32(562).string(message.linkProblems[i]);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -645,6 +650,14 @@ export const cache = $root.cache = (() => {
                             if (!(message.disks && message.disks.length))
                                 message.disks = [];
                             message.disks.push($root.cache.v1.DiskStatus.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    case 70: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.linkProblems && message.linkProblems.length))
+                                message.linkProblems = [];
+                            message.linkProblems.push(reader.stringVerify());
                             continue;
                         }
                     }
@@ -9668,6 +9681,227 @@ export const cache = $root.cache = (() => {
             };
 
             return ListRegionsResponse;
+        })();
+
+        v1.AddLinksRequest = (function() {
+
+            const AddLinksRequest = function (properties) {
+                this.names = [];
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            AddLinksRequest.prototype.names = $util.emptyArray;
+            AddLinksRequest.prototype.requestId = "";
+            AddLinksRequest.prototype.basisIndex = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+
+            AddLinksRequest.create = function(properties) {
+                return new AddLinksRequest(properties);
+            };
+
+            AddLinksRequest.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.names != null && message.names.length)
+                    for (let i = 0; i < message.names.length; ++i)
+                        writer.uint32(10).string(message.names[i]);
+                if (message.requestId != null && $Object.hasOwnProperty.call(message, "requestId") && message.requestId !== "")
+                    writer.uint32(18).string(message.requestId);
+                if (message.basisIndex != null && $Object.hasOwnProperty.call(message, "basisIndex") && (typeof message.basisIndex === "object" ? message.basisIndex.low || message.basisIndex.high : message.basisIndex !== 0))
+                    writer.uint32(24).uint64(message.basisIndex);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            AddLinksRequest.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.cache.v1.AddLinksRequest();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.names && message.names.length))
+                                message.names = [];
+                            message.names.push(reader.stringVerify());
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.requestId = value;
+                            else
+                                delete message.requestId;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.basisIndex = value;
+                            else
+                                delete message.basisIndex;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return AddLinksRequest;
+        })();
+
+        v1.RemoveLinkRequest = (function() {
+
+            const RemoveLinkRequest = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            RemoveLinkRequest.prototype.name = "";
+            RemoveLinkRequest.prototype.requestId = "";
+            RemoveLinkRequest.prototype.basisIndex = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+
+            RemoveLinkRequest.create = function(properties) {
+                return new RemoveLinkRequest(properties);
+            };
+
+            RemoveLinkRequest.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.name != null && $Object.hasOwnProperty.call(message, "name") && message.name !== "")
+                    writer.uint32(10).string(message.name);
+                if (message.requestId != null && $Object.hasOwnProperty.call(message, "requestId") && message.requestId !== "")
+                    writer.uint32(18).string(message.requestId);
+                if (message.basisIndex != null && $Object.hasOwnProperty.call(message, "basisIndex") && (typeof message.basisIndex === "object" ? message.basisIndex.low || message.basisIndex.high : message.basisIndex !== 0))
+                    writer.uint32(24).uint64(message.basisIndex);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            RemoveLinkRequest.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.cache.v1.RemoveLinkRequest();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.name = value;
+                            else
+                                delete message.name;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.requestId = value;
+                            else
+                                delete message.requestId;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.basisIndex = value;
+                            else
+                                delete message.basisIndex;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return RemoveLinkRequest;
         })();
 
         v1.SetClusterRequest = (function() {
@@ -19284,6 +19518,8 @@ export const cache = $root.cache = (() => {
             InvalidateRequest.prototype.region = "";
             InvalidateRequest.prototype.scope = 0;
             InvalidateRequest.prototype.local = false;
+            InvalidateRequest.prototype.fromLink = false;
+            InvalidateRequest.prototype.gap = false;
 
             InvalidateRequest.create = function(properties) {
                 return new InvalidateRequest(properties);
@@ -19314,6 +19550,10 @@ export const cache = $root.cache = (() => {
                     writer.uint32(56).int32(message.scope);
                 if (message.local != null && $Object.hasOwnProperty.call(message, "local") && message.local !== false)
                     writer.uint32(64).bool(message.local);
+                if (message.fromLink != null && $Object.hasOwnProperty.call(message, "fromLink") && message.fromLink !== false)
+                    writer.uint32(160).bool(message.fromLink);
+                if (message.gap != null && $Object.hasOwnProperty.call(message, "gap") && message.gap !== false)
+                    writer.uint32(168).bool(message.gap);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -19415,6 +19655,24 @@ export const cache = $root.cache = (() => {
                                 message.local = value;
                             else
                                 delete message.local;
+                            continue;
+                        }
+                    case 20: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.fromLink = value;
+                            else
+                                delete message.fromLink;
+                            continue;
+                        }
+                    case 21: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.gap = value;
+                            else
+                                delete message.gap;
                             continue;
                         }
                     }
@@ -19854,6 +20112,7 @@ export const cache = $root.cache = (() => {
 
             const ListLinksResponse = function (properties) {
                 this.links = [];
+                this.incoming = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -19861,6 +20120,7 @@ export const cache = $root.cache = (() => {
             };
 
             ListLinksResponse.prototype.links = $util.emptyArray;
+            ListLinksResponse.prototype.incoming = $util.emptyArray;
 
             ListLinksResponse.create = function(properties) {
                 return new ListLinksResponse(properties);
@@ -19876,6 +20136,9 @@ export const cache = $root.cache = (() => {
                 if (message.links != null && message.links.length)
                     for (let i = 0; i < message.links.length; ++i)
                         $root.cache.v1.ListLinksResponse.Link.encode(message.links[i], writer.uint32(10).fork(), _depth + 1).ldelim();
+                if (message.incoming != null && message.incoming.length)
+                    for (let i = 0; i < message.incoming.length; ++i)
+                        $root.cache.v1.ListLinksResponse.Incoming.encode(message.incoming[i], writer.uint32(18).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -19915,6 +20178,14 @@ export const cache = $root.cache = (() => {
                             if (!(message.links && message.links.length))
                                 message.links = [];
                             message.links.push($root.cache.v1.ListLinksResponse.Link.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.incoming && message.incoming.length))
+                                message.incoming = [];
+                            message.incoming.push($root.cache.v1.ListLinksResponse.Incoming.decode(reader, reader.size(), $undefined, _depth + 1));
                             continue;
                         }
                     }
@@ -20068,7 +20339,510 @@ export const cache = $root.cache = (() => {
                 return Link;
             })();
 
+            ListLinksResponse.Incoming = (function() {
+
+                const Incoming = function (properties) {
+                    this.caughtUpMs = {};
+                    if (properties)
+                        for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                            if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                                this[keys[i]] = properties[keys[i]];
+                };
+
+                Incoming.prototype.name = "";
+                Incoming.prototype.clusterId = "";
+                Incoming.prototype.address = "";
+                Incoming.prototype.connected = false;
+                Incoming.prototype.lagMs = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+                Incoming.prototype.caughtUpMs = $util.emptyObject;
+
+                Incoming.create = function(properties) {
+                    return new Incoming(properties);
+                };
+
+                Incoming.encode = function (message, writer, _depth) {
+                    if (!writer)
+                        writer = $Writer.create();
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $util.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    if (message.name != null && $Object.hasOwnProperty.call(message, "name") && message.name !== "")
+                        writer.uint32(10).string(message.name);
+                    if (message.clusterId != null && $Object.hasOwnProperty.call(message, "clusterId") && message.clusterId !== "")
+                        writer.uint32(18).string(message.clusterId);
+                    if (message.address != null && $Object.hasOwnProperty.call(message, "address") && message.address !== "")
+                        writer.uint32(26).string(message.address);
+                    if (message.connected != null && $Object.hasOwnProperty.call(message, "connected") && message.connected !== false)
+                        writer.uint32(32).bool(message.connected);
+                    if (message.lagMs != null && $Object.hasOwnProperty.call(message, "lagMs") && (typeof message.lagMs === "object" ? message.lagMs.low || message.lagMs.high : message.lagMs !== 0))
+                        writer.uint32(40).uint64(message.lagMs);
+                    if (message.caughtUpMs != null && $Object.hasOwnProperty.call(message, "caughtUpMs"))
+                        for (let keys = $Object.keys(message.caughtUpMs), i = 0; i < keys.length; ++i)
+                            writer.uint32(50).fork().uint32(10).string(keys[i]).uint32(16).uint64(message.caughtUpMs[keys[i]]).ldelim();
+                    if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                        for (let i = 0; i < message.$unknowns.length; ++i)
+                            writer.raw(message.$unknowns[i]);
+                    return writer;
+                };
+
+                Incoming.decode = function (reader, length, _end, _depth, _target) {
+                    if (!(reader instanceof $Reader))
+                        reader = $Reader.create(reader);
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $Reader.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    let end, message, key, value;
+                    if (length === $undefined)
+                        end = reader.len;
+                    else {
+                        end = reader.pos + length;
+                        if (end > reader.len)
+                            throw $RangeError("index out of range");
+                        length = reader.len;
+                        reader.len = end;
+                    }
+                    message = _target || new $root.cache.v1.ListLinksResponse.Incoming();
+                    while (reader.pos < end) {
+                        let start = reader.pos;
+                        let tag = reader.tag();
+                        if (tag === _end) {
+                            _end = $undefined;
+                            break;
+                        }
+                        let wireType = tag & 7;
+                        switch (tag >>>= 3) {
+                        case 1: {
+                                if (wireType !== 2)
+                                    break;
+                                if ((value = reader.stringVerify()).length)
+                                    message.name = value;
+                                else
+                                    delete message.name;
+                                continue;
+                            }
+                        case 2: {
+                                if (wireType !== 2)
+                                    break;
+                                if ((value = reader.stringVerify()).length)
+                                    message.clusterId = value;
+                                else
+                                    delete message.clusterId;
+                                continue;
+                            }
+                        case 3: {
+                                if (wireType !== 2)
+                                    break;
+                                if ((value = reader.stringVerify()).length)
+                                    message.address = value;
+                                else
+                                    delete message.address;
+                                continue;
+                            }
+                        case 4: {
+                                if (wireType !== 0)
+                                    break;
+                                if (value = reader.bool())
+                                    message.connected = value;
+                                else
+                                    delete message.connected;
+                                continue;
+                            }
+                        case 5: {
+                                if (wireType !== 0)
+                                    break;
+                                if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                    message.lagMs = value;
+                                else
+                                    delete message.lagMs;
+                                continue;
+                            }
+                        case 6: {
+                                if (wireType !== 2)
+                                    break;
+                                if (message.caughtUpMs === $util.emptyObject)
+                                    message.caughtUpMs = {};
+                                let end2 = reader.size() + reader.pos;
+                                if (end2 > reader.len)
+                                    throw $RangeError("index out of range");
+                                reader.len = end2;
+                                key = "";
+                                value = $util.Long ? $util.Long.fromNumber(0, true) : 0;
+                                while (reader.pos < end2) {
+                                    let tag2 = reader.tag();
+                                    wireType = tag2 & 7;
+                                    switch (tag2 >>>= 3) {
+                                    case 1:
+                                        if (wireType !== 2)
+                                            break;
+                                        key = reader.stringVerify();
+                                        continue;
+                                    case 2:
+                                        if (wireType !== 0)
+                                            break;
+                                        value = reader.uint64();
+                                        continue;
+                                    }
+                                    reader.skipType(wireType, _depth, tag2);
+                                }
+                                if (reader.pos !== end2)
+                                    throw $RangeError("index out of range");
+                                reader.len = end;
+                                if (key === "__proto__")
+                                    $util.makeProp(message.caughtUpMs, key);
+                                message.caughtUpMs[key] = value;
+                                continue;
+                            }
+                        }
+                        reader.skipType(wireType, _depth, tag);
+                        if (!reader.discardUnknown) {
+                            $util.makeProp(message, "$unknowns", false);
+                            (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                        }
+                    }
+                    if (length !== $undefined) {
+                        if (reader.pos !== end)
+                            throw $RangeError("index out of range");
+                        reader.len = length;
+                    }
+                    if (_end !== $undefined)
+                        throw $Error("missing end group");
+                    return message;
+                };
+
+                return Incoming;
+            })();
+
             return ListLinksResponse;
+        })();
+
+        v1.LinkHeartbeatRequest = (function() {
+
+            const LinkHeartbeatRequest = function (properties) {
+                this.clocks = {};
+                this.rejected = [];
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            LinkHeartbeatRequest.prototype.clusterId = "";
+            LinkHeartbeatRequest.prototype.name = "";
+            LinkHeartbeatRequest.prototype.address = "";
+            LinkHeartbeatRequest.prototype.replaces = "";
+            LinkHeartbeatRequest.prototype.clocks = $util.emptyObject;
+            LinkHeartbeatRequest.prototype.caughtUpAfterMs = 0;
+            LinkHeartbeatRequest.prototype.rejected = $util.emptyArray;
+            LinkHeartbeatRequest.prototype.flushed = false;
+
+            LinkHeartbeatRequest.create = function(properties) {
+                return new LinkHeartbeatRequest(properties);
+            };
+
+            LinkHeartbeatRequest.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.clusterId != null && $Object.hasOwnProperty.call(message, "clusterId") && message.clusterId !== "")
+                    writer.uint32(10).string(message.clusterId);
+                if (message.name != null && $Object.hasOwnProperty.call(message, "name") && message.name !== "")
+                    writer.uint32(18).string(message.name);
+                if (message.address != null && $Object.hasOwnProperty.call(message, "address") && message.address !== "")
+                    writer.uint32(26).string(message.address);
+                if (message.replaces != null && $Object.hasOwnProperty.call(message, "replaces") && message.replaces !== "")
+                    writer.uint32(34).string(message.replaces);
+                if (message.clocks != null && $Object.hasOwnProperty.call(message, "clocks"))
+                    for (let keys = $Object.keys(message.clocks), i = 0; i < keys.length; ++i)
+                        writer.uint32(42).fork().uint32(10).string(keys[i]).uint32(17).double(message.clocks[keys[i]]).ldelim();
+                if (message.caughtUpAfterMs != null && $Object.hasOwnProperty.call(message, "caughtUpAfterMs") && !$Object.is(message.caughtUpAfterMs, 0))
+                    writer.uint32(49).double(message.caughtUpAfterMs);
+                if (message.rejected != null && message.rejected.length)
+                    for (let i = 0; i < message.rejected.length; ++i)
+                        writer.uint32(58).string(message.rejected[i]);
+                if (message.flushed != null && $Object.hasOwnProperty.call(message, "flushed") && message.flushed !== false)
+                    writer.uint32(64).bool(message.flushed);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            LinkHeartbeatRequest.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, key, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.cache.v1.LinkHeartbeatRequest();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.clusterId = value;
+                            else
+                                delete message.clusterId;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.name = value;
+                            else
+                                delete message.name;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.address = value;
+                            else
+                                delete message.address;
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.replaces = value;
+                            else
+                                delete message.replaces;
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 2)
+                                break;
+                            if (message.clocks === $util.emptyObject)
+                                message.clocks = {};
+                            let end2 = reader.size() + reader.pos;
+                            if (end2 > reader.len)
+                                throw $RangeError("index out of range");
+                            reader.len = end2;
+                            key = "";
+                            value = 0;
+                            while (reader.pos < end2) {
+                                let tag2 = reader.tag();
+                                wireType = tag2 & 7;
+                                switch (tag2 >>>= 3) {
+                                case 1:
+                                    if (wireType !== 2)
+                                        break;
+                                    key = reader.stringVerify();
+                                    continue;
+                                case 2:
+                                    if (wireType !== 1)
+                                        break;
+                                    value = reader.double();
+                                    continue;
+                                }
+                                reader.skipType(wireType, _depth, tag2);
+                            }
+                            if (reader.pos !== end2)
+                                throw $RangeError("index out of range");
+                            reader.len = end;
+                            if (key === "__proto__")
+                                $util.makeProp(message.clocks, key);
+                            message.clocks[key] = value;
+                            continue;
+                        }
+                    case 6: {
+                            if (wireType !== 1)
+                                break;
+                            if (!$Object.is(value = reader.double(), 0))
+                                message.caughtUpAfterMs = value;
+                            else
+                                delete message.caughtUpAfterMs;
+                            continue;
+                        }
+                    case 7: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.rejected && message.rejected.length))
+                                message.rejected = [];
+                            message.rejected.push(reader.stringVerify());
+                            continue;
+                        }
+                    case 8: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.flushed = value;
+                            else
+                                delete message.flushed;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return LinkHeartbeatRequest;
+        })();
+
+        v1.LinkHeartbeatResponse = (function() {
+
+            const LinkHeartbeatResponse = function (properties) {
+                this.clocks = {};
+                this.missed = [];
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            LinkHeartbeatResponse.prototype.clocks = $util.emptyObject;
+            LinkHeartbeatResponse.prototype.missed = $util.emptyArray;
+
+            LinkHeartbeatResponse.create = function(properties) {
+                return new LinkHeartbeatResponse(properties);
+            };
+
+            LinkHeartbeatResponse.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.clocks != null && $Object.hasOwnProperty.call(message, "clocks"))
+                    for (let keys = $Object.keys(message.clocks), i = 0; i < keys.length; ++i)
+                        writer.uint32(10).fork().uint32(10).string(keys[i]).uint32(17).double(message.clocks[keys[i]]).ldelim();
+                if (message.missed != null && message.missed.length)
+                    for (let i = 0; i < message.missed.length; ++i)
+                        writer.uint32(18).string(message.missed[i]);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            LinkHeartbeatResponse.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, key, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.cache.v1.LinkHeartbeatResponse();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if (message.clocks === $util.emptyObject)
+                                message.clocks = {};
+                            let end2 = reader.size() + reader.pos;
+                            if (end2 > reader.len)
+                                throw $RangeError("index out of range");
+                            reader.len = end2;
+                            key = "";
+                            value = 0;
+                            while (reader.pos < end2) {
+                                let tag2 = reader.tag();
+                                wireType = tag2 & 7;
+                                switch (tag2 >>>= 3) {
+                                case 1:
+                                    if (wireType !== 2)
+                                        break;
+                                    key = reader.stringVerify();
+                                    continue;
+                                case 2:
+                                    if (wireType !== 1)
+                                        break;
+                                    value = reader.double();
+                                    continue;
+                                }
+                                reader.skipType(wireType, _depth, tag2);
+                            }
+                            if (reader.pos !== end2)
+                                throw $RangeError("index out of range");
+                            reader.len = end;
+                            if (key === "__proto__")
+                                $util.makeProp(message.clocks, key);
+                            message.clocks[key] = value;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.missed && message.missed.length))
+                                message.missed = [];
+                            message.missed.push(reader.stringVerify());
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return LinkHeartbeatResponse;
         })();
 
         v1.TraceRequest = (function() {
@@ -21921,6 +22695,8 @@ export const cache = $root.cache = (() => {
             SubscribeRequest.prototype.ignoresKeys = false;
             SubscribeRequest.prototype.link = "";
             SubscribeRequest.prototype.report = null;
+            SubscribeRequest.prototype.linkClusterId = "";
+            SubscribeRequest.prototype.linkFromStart = false;
 
             SubscribeRequest.create = function(properties) {
                 return new SubscribeRequest(properties);
@@ -21958,6 +22734,10 @@ export const cache = $root.cache = (() => {
                     writer.uint32(82).string(message.link);
                 if (message.report != null && $Object.hasOwnProperty.call(message, "report"))
                     $root.cache.v1.LinkReport.encode(message.report, writer.uint32(90).fork(), _depth + 1).ldelim();
+                if (message.linkClusterId != null && $Object.hasOwnProperty.call(message, "linkClusterId") && message.linkClusterId !== "")
+                    writer.uint32(162).string(message.linkClusterId);
+                if (message.linkFromStart != null && $Object.hasOwnProperty.call(message, "linkFromStart") && message.linkFromStart !== false)
+                    writer.uint32(168).bool(message.linkFromStart);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -22082,6 +22862,24 @@ export const cache = $root.cache = (() => {
                             if (wireType !== 2)
                                 break;
                             message.report = $root.cache.v1.LinkReport.decode(reader, reader.size(), $undefined, _depth + 1, message.report);
+                            continue;
+                        }
+                    case 20: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.linkClusterId = value;
+                            else
+                                delete message.linkClusterId;
+                            continue;
+                        }
+                    case 21: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.linkFromStart = value;
+                            else
+                                delete message.linkFromStart;
                             continue;
                         }
                     }
@@ -22409,6 +23207,7 @@ export const cache = $root.cache = (() => {
                 Event.prototype.lostAfter = null;
                 Event.prototype.sequence = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
                 Event.prototype.soft = false;
+                Event.prototype.gap = false;
 
                 let $oneOfFields;
 
@@ -22442,6 +23241,8 @@ export const cache = $root.cache = (() => {
                         writer.uint32(48).uint64(message.lostAfter);
                     if (message.soft != null && $Object.hasOwnProperty.call(message, "soft") && message.soft !== false)
                         writer.uint32(56).bool(message.soft);
+                    if (message.gap != null && $Object.hasOwnProperty.call(message, "gap") && message.gap !== false)
+                        writer.uint32(160).bool(message.gap);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -22528,6 +23329,15 @@ export const cache = $root.cache = (() => {
                                     message.soft = value;
                                 else
                                     delete message.soft;
+                                continue;
+                            }
+                        case 20: {
+                                if (wireType !== 0)
+                                    break;
+                                if (value = reader.bool())
+                                    message.gap = value;
+                                else
+                                    delete message.gap;
                                 continue;
                             }
                         }

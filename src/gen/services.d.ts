@@ -65,6 +65,8 @@ export declare const adminServiceDefinition: {
   readonly reloadNode: MethodDefinition<typeof cache.v1.ReloadNodeRequest, typeof cache.v1.ReloadNodeResponse, false, false>;
   readonly getCluster: MethodDefinition<typeof cache.v1.GetClusterRequest, typeof cache.v1.ClusterSettings, false, false>;
   readonly setCluster: MethodDefinition<typeof cache.v1.SetClusterRequest, typeof cache.v1.AdminChange, false, false>;
+  readonly addLinks: MethodDefinition<typeof cache.v1.AddLinksRequest, typeof cache.v1.AdminChange, false, false>;
+  readonly removeLink: MethodDefinition<typeof cache.v1.RemoveLinkRequest, typeof cache.v1.AdminChange, false, false>;
   readonly listRegions: MethodDefinition<typeof cache.v1.ListRegionsRequest, typeof cache.v1.ListRegionsResponse, false, false>;
   readonly upgradeCluster: MethodDefinition<typeof cache.v1.UpgradeClusterRequest, typeof cache.v1.AdminChange, false, false>;
   readonly backUpCluster: MethodDefinition<typeof cache.v1.BackUpClusterRequest, typeof cache.v1.ClusterBackup, false, false>;
@@ -106,6 +108,7 @@ export declare const invalidationServiceDefinition: {
   readonly subscribe: MethodDefinition<typeof cache.v1.SubscribeRequest, typeof cache.v1.SubscribeResponse, true, true>;
   readonly trace: MethodDefinition<typeof cache.v1.TraceRequest, typeof cache.v1.TraceResponse, false, false>;
   readonly listLinks: MethodDefinition<typeof cache.v1.ListLinksRequest, typeof cache.v1.ListLinksResponse, false, false>;
+  readonly linkHeartbeat: MethodDefinition<typeof cache.v1.LinkHeartbeatRequest, typeof cache.v1.LinkHeartbeatResponse, false, false>;
 };
 
 /** cache.v1.OriginService */

@@ -308,6 +308,24 @@ export const adminServiceDefinition = {
     responseSerialize: (message) => cache.v1.AdminChange.encode(message).finish(),
     responseDeserialize: (bytes) => cache.v1.AdminChange.decode(bytes),
   },
+  addLinks: {
+    path: "/cache.v1.AdminService/AddLinks",
+    requestStream: false,
+    responseStream: false,
+    requestSerialize: (message) => cache.v1.AddLinksRequest.encode(message).finish(),
+    requestDeserialize: (bytes) => cache.v1.AddLinksRequest.decode(bytes),
+    responseSerialize: (message) => cache.v1.AdminChange.encode(message).finish(),
+    responseDeserialize: (bytes) => cache.v1.AdminChange.decode(bytes),
+  },
+  removeLink: {
+    path: "/cache.v1.AdminService/RemoveLink",
+    requestStream: false,
+    responseStream: false,
+    requestSerialize: (message) => cache.v1.RemoveLinkRequest.encode(message).finish(),
+    requestDeserialize: (bytes) => cache.v1.RemoveLinkRequest.decode(bytes),
+    responseSerialize: (message) => cache.v1.AdminChange.encode(message).finish(),
+    responseDeserialize: (bytes) => cache.v1.AdminChange.decode(bytes),
+  },
   listRegions: {
     path: "/cache.v1.AdminService/ListRegions",
     requestStream: false,
@@ -577,6 +595,15 @@ export const invalidationServiceDefinition = {
     requestDeserialize: (bytes) => cache.v1.ListLinksRequest.decode(bytes),
     responseSerialize: (message) => cache.v1.ListLinksResponse.encode(message).finish(),
     responseDeserialize: (bytes) => cache.v1.ListLinksResponse.decode(bytes),
+  },
+  linkHeartbeat: {
+    path: "/cache.v1.InvalidationService/LinkHeartbeat",
+    requestStream: false,
+    responseStream: false,
+    requestSerialize: (message) => cache.v1.LinkHeartbeatRequest.encode(message).finish(),
+    requestDeserialize: (bytes) => cache.v1.LinkHeartbeatRequest.decode(bytes),
+    responseSerialize: (message) => cache.v1.LinkHeartbeatResponse.encode(message).finish(),
+    responseDeserialize: (bytes) => cache.v1.LinkHeartbeatResponse.decode(bytes),
   },
 };
 

@@ -33,8 +33,10 @@ export type LinkWorkerOptions = WorkerOptions &
     readonly targets?: Readonly<Record<string, LinkTargetOptions>> | undefined;
     /** The URL of the primary PostgreSQL server. Required with `replicas`. */
     readonly database?: string | undefined;
-    /** The state file. If it is lost, all linked namespaces in the targets are invalidated. */
-    readonly state: string;
+    /** This region's name in the targets. Default: the beginning of its cluster id. */
+    readonly name?: string | undefined;
+    /** A file that preserves a backlog which the cluster's link logs no longer hold. */
+    readonly state?: string | undefined;
   };
 
 export type TargetSettings = {
@@ -51,7 +53,8 @@ export type LinkSettings = {
   /** Includes the link `self` if the source's region has replicas. */
   readonly targets: readonly TargetSettings[];
   readonly database: string | undefined;
-  readonly state: string;
+  readonly state: string | undefined;
+  readonly source: { readonly name: string; readonly address: string };
 };
 
 const url = z.string().regex(/^postgres(ql)?:\/\//, "must be a URL such as postgres://host/shop");
@@ -77,7 +80,8 @@ const linkSchema = z
     ...regionFields,
     targets: z.record(z.string(), targetSchema).nullish(),
     database: url.optional(),
-    state: z.string().min(1, "must not be empty"),
+    state: z.string().min(1, "must not be empty").optional(),
+    name: z.string().regex(linkNamePattern, "must have up to 40 of a-z 0-9 . _ -").optional(),
   })
   .transform(({ targets: named, database, state, ...own }, context): LinkSettings => {
     const targets = Object.entries(named ?? {}).map(([name, fields]) => targetOf(name, fields));
@@ -96,7 +100,8 @@ const linkSchema = z
       if (database === undefined)
         return reject(context, "is required if replicas is set", "database");
     }
-    return { client: self.client, targets, database, state };
+    const source = { name: own.name ?? "", address: own.cache[0] ?? "" };
+    return { client: self.client, targets, database, state, source };
   });
 
 function targetOf(name: string, fields: z.output<typeof targetSchema>): TargetSettings {

@@ -9,7 +9,13 @@ import { feedSourceOf, runFeed } from "../sdk/near/client-feed.js";
 import { positionsSchema, StateFile } from "../sdk/worker-state.js";
 import { type DatabasePositions, positionsFor } from "./database-positions.js";
 import { Link, type LinkPorts, type LinkState, type SavedLink } from "./link.js";
-import { type LinkWorkerOptions, linkSettings, type TargetSettings } from "./link-options.js";
+import {
+  type LinkSettings,
+  type LinkWorkerOptions,
+  linkSettings,
+  type TargetSettings,
+} from "./link-options.js";
+import { register } from "./registration.js";
 import { TargetCluster } from "./target-cluster.js";
 
 export type LinkReports = {
@@ -44,7 +50,7 @@ const savePauseMsMax = 10_000;
 
 const namesSchema = z.object({
   namespace: z.string(),
-  kind: z.enum(["keys", "tags", "whole"]),
+  kind: z.enum(["keys", "tags", "whole", "gap"]),
   soft: z.boolean(),
   names: z.array(z.string()),
 });
@@ -57,17 +63,19 @@ const stateSchema: z.ZodType<WorkerState> = z.object({
 export class LinkWorker implements AsyncDisposable {
   readonly #cache: CacheClient;
   readonly #reports: LinkReports;
-  readonly #stateFile: StateFile<WorkerState>;
+  readonly #stateFile: StateFile<WorkerState> | undefined;
   readonly #running: Running[] = [];
   readonly #connections: (TargetCluster | DatabasePositions)[] = [];
   #timer: NodeJS.Timeout | undefined;
   #saveError: string | undefined;
   #saveNotBefore = 0;
+  #registeredIn = "";
+  #registerError: string | undefined;
 
-  private constructor(cache: CacheClient, state: string, reports: LinkReports) {
+  private constructor(cache: CacheClient, state: string | undefined, reports: LinkReports) {
     this.#cache = cache;
     this.#reports = reports;
-    this.#stateFile = new StateFile(state, stateSchema);
+    this.#stateFile = state === undefined ? undefined : new StateFile(state, stateSchema);
   }
 
   /**
@@ -76,12 +84,13 @@ export class LinkWorker implements AsyncDisposable {
    * @throws {CacheError} NO_PRIMARY when no node of the source can be reached
    */
   static async start(options: LinkWorkerOptions, reports: LinkReports): Promise<LinkWorker> {
-    const { client, targets, database, state } = linkSettings(options);
+    const settings = linkSettings(options);
+    const { client, targets, state } = settings;
     const worker = new LinkWorker(await connect(client), state, reports);
     try {
       const saved = await worker.#restore();
-      await register(worker.#cache, targets, reports);
-      for (const target of targets) await worker.#add(target, database, saved.get(target.name));
+      await worker.#register(targets.map(({ name }) => name));
+      for (const target of targets) await worker.#add(target, settings, saved);
     } catch (error) {
       await worker.#disconnect();
       throw error;
@@ -106,34 +115,55 @@ export class LinkWorker implements AsyncDisposable {
     return this.close();
   }
 
-  /** Also proves that the file is writable, since each restart would otherwise cause a gap. */
-  async #restore(): Promise<ReadonlyMap<string, SavedLink>> {
-    const { clusterId } = this.#cache.map;
-    const saved = this.#stateFile.read();
-    const state = saved?.clusterId === clusterId ? saved : { clusterId, links: {} };
+  /** Also proves that the file is writable. */
+  async #restore(): Promise<WorkerState> {
+    const state = this.#stateFile?.read() ?? { clusterId: this.#cache.map.clusterId, links: {} };
     await this.#stateFile
-      .write(() => state)
+      ?.write(() => state)
       .catch((cause: Error) => {
         const text = `cannot write the state file: ${cause.message}`;
         throw new CacheError("INVALID_ARGUMENT", text, { cause });
       });
-    return new Map(Object.entries(state.links));
+    return state;
+  }
+
+  /** Once for each cluster, so that it does not undo an operator's removal. */
+  async #register(names: readonly string[]): Promise<void> {
+    const { clusterId } = this.#cache.map;
+    if (clusterId === this.#registeredIn) return;
+    this.#registeredIn = clusterId;
+    try {
+      const links = (await register(this.#cache, names)).join(",");
+      if (links === "") return;
+      const fields = { links, fix: "start their worker, or run: cachectl link remove NAME" };
+      this.#reports.onWarning("the cluster has links that this worker does not serve", fields);
+    } catch (error) {
+      this.#registeredIn = "";
+      throw error;
+    }
   }
 
   async #add(
     settings: TargetSettings,
-    database: string | undefined,
-    saved: SavedLink | undefined,
+    { database, source }: LinkSettings,
+    state: WorkerState,
   ): Promise<void> {
     const { name } = settings;
     const target = new TargetCluster(settings, this.#cache);
     this.#connections.push(target);
     const positions = await positionsFor(settings, database);
     this.#connections.push(positions);
-    // Spares the first invalidation the handshakes. It reports a failure itself.
-    target.connect().catch(() => undefined);
     const counts = { delivered: 0, gaps: 0 };
-    const options = { name, saved, replicas: positions.replicas, isSelf: name === selfLink };
+    const replaces = state.clusterId === this.#cache.map.clusterId ? "" : state.clusterId;
+    const { read = {}, backlog = [] } = state.links[name] ?? {};
+    const saved = { read: replaces === "" ? read : {}, backlog };
+    const options = {
+      name,
+      saved,
+      source: { replaces, ...source },
+      replicas: positions.replicas,
+      isSelf: name === selfLink,
+    };
     const link = new Link(options, {
       ...this.#sourcePorts(name, counts),
       invalidate: (names, done) => {
@@ -145,6 +175,7 @@ export class LinkWorker implements AsyncDisposable {
           (error: unknown) => done(asError(error)),
         );
       },
+      heartbeat: (beat, done) => void target.heartbeat(beat).catch(asError).then(done),
       position: (done) => void positions.position().catch(asError).then(done),
       replayed: (replica, done) => void positions.replayed(replica).catch(asError).then(done),
       setTimer: (ms, work) => {
@@ -156,25 +187,26 @@ export class LinkWorker implements AsyncDisposable {
   }
 
   #sourcePorts(link: string, counts: Running["counts"]): Pick<LinkPorts, "source" | "onGap"> {
-    const { onInfo, onWarning } = this.#reports;
-    let hasReportedStart = false;
+    const { onWarning } = this.#reports;
     return {
       source: feedSourceOf(this.#cache, (node, error) => {
         onWarning("cannot subscribe to invalidations", { link, node, reason: String(error) });
       }),
-      onGap: (shard, isFirstStart) => {
-        const effect = "invalidating all linked namespaces in the target";
-        if (!isFirstStart) {
-          counts.gaps++;
-          onWarning(`invalidations were missed; ${effect}`, { link, shard: `${shard}` });
-        } else if (!hasReportedStart)
-          onInfo(`no saved position to resume from; ${effect}`, { link });
-        hasReportedStart ||= isFirstStart;
+      onGap: (namespaces) => {
+        counts.gaps++;
+        const fields = { link, namespaces: namespaces.join(",") };
+        onWarning("invalidations were missed; invalidating these namespaces in the target", fields);
       },
     };
   }
 
   async #tick(): Promise<void> {
+    this.#register(this.#running.map(({ link }) => link.name)).catch((error: unknown) => {
+      const reason = String(error);
+      if (reason !== this.#registerError)
+        this.#reports.onWarning("cannot register the links", { reason });
+      this.#registerError = reason;
+    });
     for (const running of this.#running) {
       const { name: link, state } = running.link;
       const { error: reason } = state;
@@ -193,7 +225,7 @@ export class LinkWorker implements AsyncDisposable {
 
   async #save(): Promise<void> {
     try {
-      await this.#stateFile.write(() => {
+      await this.#stateFile?.write(() => {
         const links = this.#running.map(({ link }) => [link.name, link.saved()] as const);
         return { clusterId: this.#cache.map.clusterId, links: Object.fromEntries(links) };
       });
@@ -210,35 +242,6 @@ export class LinkWorker implements AsyncDisposable {
     for (const { stop } of this.#running) stop();
     await Promise.allSettled(this.#connections.map((one) => one.close()));
     await this.#cache.close();
-  }
-}
-
-/** Adds the links to the cluster's settings, so that receipts wait for them without a worker. */
-async function register(
-  { admin }: CacheClient,
-  targets: readonly TargetSettings[],
-  { onWarning }: LinkReports,
-): Promise<void> {
-  const { links = [] } = await admin.cluster();
-  const names = targets.map(({ name }) => name);
-  const others = links.filter((name) => !names.includes(name));
-  if (others.length > 0) {
-    const fields = {
-      links: others.join(","),
-      fix: `cachectl cluster set links=${names.join(",")}`,
-    };
-    onWarning("the cluster's `links` setting has targets that this worker does not serve", fields);
-  }
-  if (names.every((name) => links.includes(name))) return;
-  const all = [...others, ...names].join(",");
-  try {
-    await admin.setCluster({ links: all });
-  } catch (cause) {
-    if (!(cause instanceof CacheError) || cause.code !== "PERMISSION_DENIED") throw cause;
-    const text =
-      "this worker's targets are missing from the cluster's links; run: cachectl cluster set " +
-      `links=${all}`;
-    throw new CacheError(cause.code, text, { cause });
   }
 }
 

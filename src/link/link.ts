@@ -4,6 +4,7 @@
 
 import { byteText } from "../base/bytes.js";
 import { type Instant, instant, never } from "../base/time.js";
+import { type Heartbeat, type HeartbeatReply, Heartbeats } from "../changes/link/heartbeats.js";
 import { Lane, type LaneOptions, type LaneTask } from "../changes/link/lane.js";
 import type { Batch, Names } from "../changes/link/name-set.js";
 import type { LogPosition } from "../changes/log-position.js";
@@ -20,13 +21,14 @@ export type LinkPorts = {
   readonly source: FeedSource;
   /** Invalidates in the target with `local`, and waits at least for its in-sync replicas. */
   readonly invalidate: (names: Names, done: (error: Error | undefined) => void) => void;
+  readonly heartbeat: (beat: Heartbeat, done: (reply: HeartbeatReply | Error) => void) => void;
   /** Reads the primary database's position. */
   readonly position: (done: (position: LogPosition | Error) => void) => void;
   readonly replayed: (replica: number, done: (position: LogPosition | Error) => void) => void;
   /** Returns a function that cancels the timer. */
   readonly setTimer: (ms: number, work: () => void) => () => void;
-  /** Reports that a shard's invalidations were missed. */
-  readonly onGap: (shard: ShardId, isFirstStart: boolean) => void;
+  /** Reports that invalidations of these namespaces were missed. */
+  readonly onGap: (namespaces: readonly string[]) => void;
 };
 
 /** What a link needs to resume in the same source cluster, even if that has trimmed its logs. */
@@ -39,6 +41,8 @@ export type SavedLink = {
 export type LinkOptions = LaneOptions & {
   readonly name: string;
   readonly saved: SavedLink | undefined;
+  /** How the source appears in the target. */
+  readonly source: Pick<Heartbeat, "name" | "address" | "replaces">;
 };
 
 export type LinkState = {
@@ -52,7 +56,12 @@ export type LinkState = {
 type Position = Pick<NearNews, "epoch" | "sequence"> & { readonly slots: SlotRange };
 
 /** Positions that count as delivered once the lane has confirmed `ticket` invalidations. */
-type Checkpoint = { ticket: number; readonly positions: Map<ShardId, Position> };
+type Checkpoint = {
+  ticket: number;
+  readonly positions: Map<ShardId, Position>;
+  /** Those invalidations include all that the source had logged by this time. */
+  completeAt?: number;
+};
 
 /** With this many checkpoints waiting, later ones join the last. */
 const checkpointsMax = 1024;
@@ -72,6 +81,9 @@ export class Link {
   /** By the kind of task, or the number of its replica. */
   readonly #errors = new Map<string, string>();
   #lastSaved: SavedLink;
+  #source: LinkOptions["source"] & Pick<Heartbeat, "clusterId">;
+  /** undefined if the target is the source. */
+  #heartbeats: Heartbeats | undefined;
   #timer: { readonly at: Instant; readonly cancel: () => void } | undefined;
   #isClosed = false;
 
@@ -84,14 +96,27 @@ export class Link {
     this.#rejected = new Lane({ replicas: 0, isSelf: false, bytesMax: options.bytesMax });
     this.#lastSaved = saved;
     this.#delivered = new ShardPositions(source.map, {});
+    this.#source = { clusterId: source.map().clusterId, ...options.source };
+    this.#heartbeats = options.isSelf ? undefined : new Heartbeats(this.#now());
+    const greeting = {
+      clientId: `link ${name}`,
+      link: name,
+      linkClusterId: this.#source.clusterId,
+      linkFromStart: this.#source.replaces === "",
+    };
     this.#feed = new InvalidationFeed({
       source,
-      greeting: { clientId: `link ${name}`, link: name },
+      greeting,
       positions: saved.read,
       apply: (shard, news) => this.#apply(shard, news),
       replaced: () => {
         this.#checkpoints.length = 0;
         this.#delivered.forgetAll();
+        const { clusterId } = source.map();
+        this.#source = { ...this.#source, clusterId, replaces: this.#source.clusterId };
+        this.#heartbeats &&= new Heartbeats(this.#now());
+        greeting.linkClusterId = clusterId;
+        greeting.linkFromStart = false;
       },
     });
     // ⚑ link-resumes-backlog
@@ -108,12 +133,16 @@ export class Link {
   settle(): void {
     this.#delivered.dropMerged();
     this.#feed.settle();
+    this.#beat();
   }
 
   /** Call it every `nearTickMs`. */
   tick(): void {
     this.#feed.tick();
+    this.#checkpoint().completeAt = this.#feed.completeAt;
+    this.#confirm();
     this.#report(this.#delivered.all());
+    this.#beat();
   }
 
   saved(): SavedLink {
@@ -133,7 +162,8 @@ export class Link {
 
   #backlog(): Pick<LinkState, "lagMs" | "pending"> {
     const now = this.#now();
-    const lagMs = Math.ceil(Math.max(this.#lane.lagMs(now), this.#rejected.lagMs(now)));
+    const silenceMs = this.#heartbeats?.silenceMs(now) ?? 0;
+    const lagMs = Math.ceil(Math.max(silenceMs, this.#lane.lagMs(now), this.#rejected.lagMs(now)));
     return { lagMs, pending: this.#lane.size + this.#rejected.size };
   }
 
@@ -143,13 +173,26 @@ export class Link {
 
   #apply(shard: NearShard, news: NearNews): void {
     const now = this.#now();
-    if (news.gap) this.#ports.onGap(shard.id, shard.epoch === 0);
-    for (const event of news.events) {
-      const names = namesOf(event);
-      if (names !== undefined) this.#lane.add(names, now);
+    // Nodes of release 0.4 do not mark the events of a gap, and send no others with them.
+    const isUnmarked = news.gap && !news.events.some(({ gap }) => gap);
+    const all = news.events.flatMap((event) => namesOf(event, isUnmarked) ?? []);
+    for (const names of all) this.#lane.add(names, now);
+    if (news.gap) {
+      this.#ports.onGap(all.flatMap(({ kind, namespace }) => (kind === "gap" ? namespace : [])));
     }
     const slots = news.slots ?? shard.slots;
     if (slots === undefined) return;
+    this.#checkpoint().positions.set(shard.id, {
+      epoch: news.epoch,
+      sequence: news.sequence,
+      slots,
+    });
+    // Every shard reports a tag separately. Those that arrive together share a request.
+    this.#wake(now);
+  }
+
+  /** The checkpoint for everything that was read so far. */
+  #checkpoint(): Checkpoint {
     const ticket = this.#lane.received;
     let last = this.#checkpoints.at(-1);
     if (last === undefined || (last.ticket < ticket && this.#checkpoints.length < checkpointsMax)) {
@@ -157,9 +200,29 @@ export class Link {
       this.#checkpoints.push(last);
     }
     last.ticket = ticket;
-    last.positions.set(shard.id, { epoch: news.epoch, sequence: news.sequence, slots });
-    // Every shard reports a tag separately. Those that arrive together share a request.
-    this.#wake(now);
+    return last;
+  }
+
+  #beat(): void {
+    const heartbeats = this.#heartbeats;
+    const claims = heartbeats?.take(this.#now(), this.#lane.confirmed);
+    if (heartbeats === undefined || claims === undefined) return;
+    const beat = { rejected: this.#rejected.namespaces, ...this.#source, ...claims };
+    this.#ports.heartbeat(beat, (reply) => {
+      if (reply instanceof Error) {
+        this.#errors.set("heartbeat", reply.message);
+        heartbeats.failed();
+        return;
+      }
+      const now = this.#now();
+      this.#errors.delete("heartbeat");
+      for (const namespace of reply.missed) {
+        this.#lane.add({ namespace, kind: "gap", soft: false, names: [] }, now);
+      }
+      if (reply.missed.length > 0) this.#ports.onGap(reply.missed);
+      heartbeats.replied(reply, this.#lane.received, now);
+      this.#work();
+    });
   }
 
   #wake(at: Instant): void {
@@ -227,7 +290,9 @@ export class Link {
     const { confirmed } = this.#lane;
     const advanced = new Set<NearShard>();
     while ((this.#checkpoints[0]?.ticket ?? Number.POSITIVE_INFINITY) <= confirmed) {
-      for (const [id, position] of this.#checkpoints.shift()?.positions ?? []) {
+      const { positions = [], completeAt } = this.#checkpoints.shift() ?? {};
+      if (this.#heartbeats && completeAt !== undefined) this.#heartbeats.caughtUpAt = completeAt;
+      for (const [id, position] of positions) {
         const shard = this.#delivered.shard(id, position.slots);
         this.#delivered.advance(shard, position);
         advanced.add(shard);
@@ -249,10 +314,10 @@ export class Link {
   }
 }
 
-function namesOf(event: NearNews["events"][number]): Names | undefined {
+function namesOf(event: NearNews["events"][number], isGap: boolean): Names | undefined {
   if (event.kind === "lost") return undefined;
   const { namespace, soft = false } = event;
   if (event.kind === "key") return { namespace, soft, kind: "keys", names: [byteText(event.key)] };
   if (event.kind === "tag") return { namespace, soft, kind: "tags", names: [event.tag] };
-  return { namespace, soft, kind: "whole", names: [] };
+  return { namespace, soft, kind: isGap || event.gap ? "gap" : "whole", names: [] };
 }

@@ -2,10 +2,14 @@
 // on first use, because a worker must start and collect invalidations while a target is
 // unreachable.
 
+import type { Heartbeat, HeartbeatReply } from "../changes/link/heartbeats.js";
 import type { Names } from "../changes/link/name-set.js";
+import { invalidationServiceDefinition } from "../gen/services.js";
 import { CacheError } from "../model/cache-error.js";
+import { linkStateSince } from "../model/links.js";
 import { selfLink } from "../model/settings.js";
 import { CacheClient } from "../sdk/cache-client.js";
+import { type LinkInvalidateOptions, linkFields } from "../sdk/invalidator.js";
 import type { TargetSettings } from "./link-options.js";
 
 /** Long enough for a failover in the target. */
@@ -45,8 +49,22 @@ export class TargetCluster {
       const code = error instanceof CacheError ? error.code : undefined;
       if (code === "UNKNOWN_NAMESPACE") return;
       // A name that the target rejects would otherwise block all confirmations.
-      if (code !== "INVALID_ARGUMENT" || names.kind === "whole") throw error;
-      await this.#send({ ...names, kind: "whole" });
+      if (code !== "INVALID_ARGUMENT" || names.names.length === 0) throw error;
+      await this.#send({ ...names, kind: "gap" });
+    }
+  }
+
+  /** @throws {CacheError} unless the target has taken it, or is too old to know heartbeats */
+  async heartbeat(beat: Heartbeat): Promise<HeartbeatReply> {
+    await this.connect();
+    this.#checkIdentity();
+    const { linkHeartbeat } = invalidationServiceDefinition;
+    const request = { ...beat, rejected: [...beat.rejected] };
+    try {
+      return await this.#client.admin.calls.retried(linkHeartbeat, request, { timeoutMs });
+    } catch (error) {
+      if (!(error instanceof CacheError) || error.code !== "UNIMPLEMENTED") throw error;
+      return { clocks: {}, missed: [] };
     }
   }
 
@@ -54,12 +72,26 @@ export class TargetCluster {
     if (this.#client !== this.#source) await this.#client.close();
   }
 
-  #check(namespace: string): void {
+  #checkIdentity(): void {
     const { map } = this.#client;
     if (this.#client !== this.#source && map.clusterId === this.#source.map.clusterId) {
       throw new CacheError("CONFLICT", "the target is the source cluster; correct its address");
     }
-    if (map.rules.get(namespace)?.droppable !== false) return;
+  }
+
+  /** Earlier cluster versions would flush the items that a volatile policy cannot evict. */
+  async #checkGap(namespace: string): Promise<void> {
+    const { admin } = this.#client;
+    if ((await admin.cluster()).version >= linkStateSince) return;
+    const { eviction } = (await admin.namespace(namespace)).config;
+    if (!String(eviction).startsWith("volatile")) return;
+    const text = `invalidations of ${namespace} were missed, but it has eviction=${eviction}`;
+    throw new CacheError("CONFLICT", `${text} in the target; upgrade that cluster`);
+  }
+
+  #check(namespace: string): void {
+    this.#checkIdentity();
+    if (this.#client.map.rules.get(namespace)?.droppable !== false) return;
     const text = `the target's namespace ${namespace} has eviction=none or write_behind`;
     throw new CacheError(
       "CONFLICT",
@@ -67,10 +99,18 @@ export class TargetCluster {
     );
   }
 
-  #send({ namespace, kind, names, soft }: Names): Promise<unknown> {
+  async #send({ namespace, kind, names, soft }: Names): Promise<unknown> {
     const items = this.#client.namespace(namespace);
-    const options = { soft, local: true, wait: this.#settings.wait, timeoutMs };
-    if (kind === "whole") return items.invalidateAll(options);
+    const gap = kind === "gap";
+    const options: LinkInvalidateOptions = {
+      soft,
+      local: true,
+      wait: this.#settings.wait,
+      timeoutMs,
+      [linkFields]: { fromLink: true, gap },
+    };
+    if (gap) await this.#checkGap(namespace);
+    if (gap || kind === "whole") return items.invalidateAll(options);
     if (kind === "tags") return items.invalidateTags(names, options);
     const keys = names.map((name) => Buffer.from(name, "latin1"));
     return items.invalidateKeys(keys, options);

@@ -29,6 +29,7 @@ export type HealthFacts = {
   readonly leftOut?: readonly string[];
   readonly recovering?: readonly Recovering[];
   readonly disks?: readonly DiskStatus[];
+  readonly linkProblems?: readonly string[];
   /** The nodes that belong to the cluster, and those of them that do not answer. */
   readonly members: readonly string[];
   readonly silent: readonly string[];
@@ -83,6 +84,8 @@ export function healthOf(facts: HealthFacts): ClusterHealth {
     ...silence(facts),
     ...slowNodeProblems(facts.delays ?? []),
     ...voteProblems(facts),
+    // Another region's failure must not block a rollout in this one.
+    ...(facts.linkProblems ?? []).map(remark),
   ];
   const texts = problems.map(({ text }) => text);
   const isServing = serving === total;

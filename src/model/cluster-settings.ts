@@ -3,6 +3,7 @@
 
 import type { Duration } from "../base/time.js";
 import { limits } from "./limits.js";
+import { linksMax } from "./links.js";
 import { formatDuration, parseDuration, parseSwitch } from "./quantity.js";
 import {
   type EventScope,
@@ -91,7 +92,6 @@ export const clusterSettingHelp: Readonly<Record<SettingName, string>> = {
 const leaseMsRange = { min: 200, max: 60_000 } as const;
 const patienceMsMax = 24 * 3_600_000;
 const followersMax = 9;
-const linksMax = 64;
 
 /** The form of a link's name. */
 export const linkNamePattern = /^(?!none$)[a-z0-9][a-z0-9._-]{0,39}$/;

@@ -28,6 +28,7 @@ import {
 } from "../base/shape.js";
 import type { ClientId, Epoch, NamespaceId, Sequence, ShardTime, Slot } from "./ids.js";
 import { limits } from "./limits.js";
+import { storedPosition } from "./links.js";
 import { namespaceConfig } from "./namespace-config.js";
 
 const namespace = counter<NamespaceId>();
@@ -322,6 +323,10 @@ export const dataRecord = union({
    * (PROTOCOL §21). Used since cluster version 4.
    */
   durable: struct({ namespaces: list(counter<NamespaceId>()) }),
+  /** Replaces the positions of all links (PROTOCOL §20). Used since cluster version 5. */
+  "link-positions": struct({ positions: list(storedPosition) }),
+  /** Like `invalidate-namespace`, but only for items with a TTL. Used since cluster version 5. */
+  "invalidate-expiring": struct({ namespace }),
 });
 
 export type DataRecord = ValueOf<typeof dataRecord>;
@@ -367,6 +372,7 @@ export function recordsIn(record: DataRecord): readonly DataRecord[] {
       return items.map(({ key }) => ({ kind, namespace: id, key }));
     }
     case "fence":
+    case "invalidate-expiring":
       return [{ kind: "invalidate-namespace", namespace: record.namespace }];
     default:
       return [record];

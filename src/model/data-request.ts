@@ -132,8 +132,16 @@ export const readMode = optional(word<ReadMode>(["linearizable", "session", "bou
 /** The last fields of most writes. */
 const asWritten = { writeConcern, identity: optional(identity) };
 
-/** Whether an invalidation is withheld from linked clusters. */
-const local = lackable(since(4, optional(flag), undefined), undefined);
+/** Encoded like a flag, with a third value that is sent only from cluster version 5. */
+const locality = sentAs<boolean | "gap", "no" | "yes" | "gap">(word(["no", "yes", "gap"]), {
+  to: (value) => (value === "gap" ? value : value ? "yes" : "no"),
+  from: (sent) => (sent === "gap" ? sent : sent === "yes"),
+});
+/**
+ * Whether an invalidation is withheld from linked clusters. With `gap`, it also replaces
+ * invalidations that a link has missed, and spares unevictable items.
+ */
+const local = lackable(since(4, optional(locality), undefined), undefined);
 
 /** A request that one shard answers. */
 export const dataRequest = union({

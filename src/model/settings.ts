@@ -5,6 +5,7 @@ import {
   counter,
   double,
   flag,
+  list,
   optional,
   since,
   struct,
@@ -13,6 +14,7 @@ import {
   word,
 } from "../base/shape.js";
 import type { Duration } from "../base/time.js";
+import { incomingLink } from "./links.js";
 
 /** After what a replica acknowledges a write of a durable namespace (PROTOCOL §21). */
 export const journalModes = ["off", "written", "synced"] as const;
@@ -96,6 +98,9 @@ export const settings = struct({
   links: since(4, text(), ""),
   /** Whose keys a cluster port announces in keyspace notifications. */
   redisEvents: since(5, word<EventScope>(eventScopes), "cluster"),
+  /** The links that operators have removed, latest last. A policy does not add them again. */
+  removedLinks: since(5, list(text()), []),
+  incomingLinks: since(5, list(incomingLink), []),
 });
 export type Settings = ValueOf<typeof settings>;
 
@@ -151,6 +156,8 @@ export function settingsForLease(leaseMs: Duration): Settings {
     recoveryTimeoutMs: 120_000,
     links: "",
     redisEvents: "cluster",
+    removedLinks: [],
+    incomingLinks: [],
   };
 }
 

@@ -28,6 +28,7 @@ import type {
 } from "./data-request.js";
 import type { NamespaceId, Sequence, ShardId, ShardTime, Slot } from "./ids.js";
 import type { ItemRun } from "./item-run.js";
+import type { StoredPosition } from "./links.js";
 import type { RoomAccount, ShardUsage } from "./memory/room.js";
 import type { NamespaceConfig } from "./namespace-config.js";
 import type { PlainItem } from "./plain-item.js";
@@ -243,10 +244,17 @@ export type ResolvedNamespace = {
   readonly shareItems: number;
 };
 
+/** The time since all incoming links of a namespace were last caught up; 0 = it has none. */
+export type LinkLag = (namespace: string) => number;
+
 /** A shard's latest invalidations for linked clusters (PROTOCOL §20). */
 export type LinkLogView = {
   /** The last entry that was dropped; 0 = none. */
   readonly floor: Sequence;
+  /** The same for the entries that may have concerned a namespace. */
+  floorOf(namespace: string): Sequence;
+  /** undefined until the first record of positions. */
+  readonly positions: readonly StoredPosition[] | undefined;
   readonly newest: Sequence;
   after(position: Sequence): Iterable<{ readonly sequence: Sequence; readonly names: LinkedNames }>;
 };
@@ -255,6 +263,8 @@ export type LinkLogView = {
 export type ShardStore = {
   readonly shard: ShardId;
   readonly links: LinkLogView;
+  /** Whether any item of the namespace may get this expiry without an evaluation. */
+  mayRenewTo(namespace: NamespaceId, expiresAt: ShardTime, now: ShardTime): boolean;
 
   /** The namespace with this name, according to the configs logged so far. */
   resolve(name: string): ResolvedNamespace | undefined;
@@ -510,6 +520,8 @@ export type CacheEngine = {
   readNothing(request: StepRequest): Evaluation;
   /** Tells the listener of the items that leave the shards that this node leads. */
   listen(listener: RemovalListener): void;
+  /** Sets the source of the lag that limits TTL renewals. */
+  boundRenewals(linkLagMs: LinkLag): void;
   /** The counters of copies that were dropped or emptied. */
   past(): readonly { readonly shard: ShardId; readonly stats: readonly NamespaceStats[] }[];
   /** Σ memory of all items here, in bytes. */

@@ -29,6 +29,8 @@ export const metricHelp: Readonly<Record<string, string>> = {
     "Invalidated keys, tags and namespaces confirmed by the remote cluster.",
   holdfast_link_gaps_total:
     "Times that invalidations were missed, forcing a flush in the remote cluster.",
+  holdfast_link_incoming_lag_seconds:
+    "Time since the link from the remote cluster was last caught up.",
   holdfast_link_lag_seconds:
     "Lag of invalidations to the remote cluster, including time without a link worker.",
   holdfast_log_lines_lost_total: "Log lines that could not be written.",

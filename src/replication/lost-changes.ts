@@ -15,7 +15,8 @@ export function lostChanges(copy: ShardCopy, common: Sequence): readonly DataRec
   const byKey = new Map<string, DataRecord>();
   const isWhole = copy.log.indexAfter(common) !== undefined;
   for (const entry of isWhole ? copy.log.after(common) : []) {
-    for (const record of recordsIn(entry.record)) {
+    const isPartial = entry.record.kind === "invalidate-expiring";
+    for (const record of isPartial ? [entry.record] : recordsIn(entry.record)) {
       const lost = invalidationOf(record);
       if (lost !== undefined) byKey.set(identityOf(lost), lost);
     }
@@ -36,6 +37,7 @@ function invalidationOf(record: DataRecord): DataRecord | undefined {
     case "soften":
     case "invalidate-tag":
     case "invalidate-namespace":
+    case "invalidate-expiring":
       return record;
     default:
       return undefined;

@@ -84,7 +84,14 @@ export type {
 } from "./namespace-client.js";
 export type { NearStats } from "./near/near-cache.js";
 export { type ConnectOptions, defaultEndpoints, isEndpoint, type NearOptions } from "./options.js";
-export type { InvalidationTrace, LinkView, ReachedView, Receipt, ShardReceipt } from "./receipt.js";
+export type {
+  IncomingLinkView,
+  InvalidationTrace,
+  LinkView,
+  ReachedView,
+  Receipt,
+  ShardReceipt,
+} from "./receipt.js";
 export type { SecurityOptions } from "./security-options.js";
 export type { Session } from "./session.js";
 export type { SetOptions, WriteOptions } from "./set-fields.js";

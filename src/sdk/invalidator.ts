@@ -68,6 +68,13 @@ export type InvalidateOptions = CallOptions & {
   readonly local?: boolean | undefined;
 };
 
+/** The key of the request fields that only link workers set. */
+export const linkFields: unique symbol = Symbol("link");
+
+export type LinkInvalidateOptions = InvalidateOptions & {
+  readonly [linkFields]?: { readonly fromLink: true; readonly gap: boolean };
+};
+
 /** @throws {CacheError} INVALID_ARGUMENT naming the invalid option */
 export function checkInvalidateOptions(options: InvalidateOptions): void {
   checkCallOptions(options);
@@ -162,7 +169,8 @@ export class Invalidator {
     const patience = wait > waits["in-sync"] ? everybodyTimeoutMs : tryTimeoutMs;
     // The receiving node may be in another region.
     const region = options.wait === "region" ? this.#parts.router.region : "";
-    const message = { ...request, wait, mode, region, local: options.local === true };
+    const link = (options as LinkInvalidateOptions)[linkFields];
+    const message = { ...request, wait, mode, region, local: options.local === true, ...link };
     const tried = new Set<string>();
     let uncertain = false;
     for (let attempt = 1; ; attempt++) {

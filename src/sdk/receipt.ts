@@ -105,6 +105,26 @@ export function linkViewOf(link: cache.v1.ListLinksResponse.Link): LinkView {
   return { name, isConnected, lagMs, pending, error: error || null };
 }
 
+/** The state of a link from another cluster, as one node sees it. */
+export type IncomingLinkView = {
+  /** The `name` in its worker's configuration, or else the beginning of `clusterId`. */
+  readonly name: string;
+  readonly clusterId: string;
+  /** The source's address in that configuration. */
+  readonly address: string;
+  /** Whether a heartbeat has arrived recently. */
+  readonly isConnected: boolean;
+  /** The time since it was last caught up in all namespaces, or since the node expects it to be. */
+  readonly lagMs: number;
+  /** By linked namespace: all invalidations older than this are applied. Absent if unknown. */
+  readonly caughtUpMs: Readonly<Record<string, number>>;
+};
+
+export function incomingLinkViewOf(link: cache.v1.ListLinksResponse.Incoming): IncomingLinkView {
+  const { name, clusterId, address, connected: isConnected, lagMs, caughtUpMs } = link;
+  return { name, clusterId, address, isConnected, lagMs, caughtUpMs };
+}
+
 export function invalidationTraceOf(reply: cache.v1.TraceResponse): InvalidationTrace {
   const reached = ({ name, ms }: cache.v1.Reached): ReachedView => ({ name, ms: ms ?? null });
   return {

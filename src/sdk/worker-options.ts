@@ -1,15 +1,20 @@
 // The options that all workers share, and the conversion of schema errors to messages without
 // passwords. No entry point of the client package imports this file, because it needs zod.
 
+import { readFileSync } from "node:fs";
 import * as z from "zod";
 import { redactedIn, unknownFieldName } from "../base/redaction.js";
+import { savedText } from "../base/saved-text.js";
 import { CacheError } from "../model/cache-error.js";
+import { tokenIn } from "../model/user.js";
 import { type ConnectOptions, endpointsProblem } from "./options.js";
 
 /** How a worker connects to the cluster. */
 export type WorkerOptions = Pick<ConnectOptions, "tls" | "token"> & {
   /** Nodes of the cluster, each "host:port": a list, or a comma-separated string. */
   readonly cache: string | readonly string[];
+  /** A file with the token, instead of `token`. It is reread, so the token can be rotated. */
+  readonly token_file?: string | undefined;
   /** The same as `endpointsOnly` of `connect`. */
   readonly endpoints_only?: boolean | undefined;
 };
@@ -35,6 +40,33 @@ const endpoints = z
     return problem === undefined ? list : reject(context, `is invalid: ${problem}`);
   });
 
+const tokenRereadMs = 1000;
+
+/** The previous token stays in use while the file is unreadable or invalid. */
+const tokenFile = z.string().transform((path, context) => {
+  const first = readToken(path);
+  if (typeof first !== "string") return reject(context, first.problem);
+  let [token, readAt] = [first, performance.now()];
+  return (): string => {
+    if (performance.now() - readAt < tokenRereadMs) return token;
+    readAt = performance.now();
+    const read = readToken(path);
+    if (typeof read === "string") token = read;
+    return token;
+  };
+});
+
+/** The problem omits the path, which may be a token by mistake. */
+function readToken(path: string): string | { readonly problem: string } {
+  try {
+    const problem = "does not contain a Holdfast token: expected 59 characters starting with hf_";
+    return tokenIn(savedText(readFileSync(path)).trim()) ?? { problem };
+  } catch (error) {
+    const { code, message } = error as NodeJS.ErrnoException;
+    return { problem: `cannot be read: ${code ?? message}` };
+  }
+}
+
 /** The schemas of {@link WorkerOptions}. `connect` validates the credentials. */
 export const workerFields = {
   cache: z.preprocess(
@@ -44,13 +76,17 @@ export const workerFields = {
   endpoints_only: booleanField.optional(),
   tls: z.custom<ConnectOptions["tls"]>().optional(),
   token: z.custom<ConnectOptions["token"]>().optional(),
+  token_file: tokenFile.optional(),
 };
 
 export function connectOptionsOf(
   fields: z.output<z.ZodObject<typeof workerFields>>,
 ): ConnectOptions {
-  const { cache, endpoints_only: endpointsOnly, tls, token } = fields;
-  return { endpoints: cache, endpointsOnly, tls, token };
+  const { cache, endpoints_only: endpointsOnly, tls, token, token_file: reread } = fields;
+  if (token !== undefined && reread !== undefined) {
+    throw new CacheError("INVALID_ARGUMENT", "token_file cannot be combined with token");
+  }
+  return { endpoints: cache, endpointsOnly, tls, token: reread ?? token };
 }
 
 /**

@@ -45,8 +45,10 @@ export class StateFile<State> {
     const written = this.#writing.then(async () => {
       const text = JSON.stringify(state());
       if (text === this.#saved) return;
-      await writeFile(`${this.#path}.new`, text);
-      await rename(`${this.#path}.new`, this.#path);
+      // Two workers may share the file.
+      const draft = `${this.#path}.${process.pid}.new`;
+      await writeFile(draft, text);
+      await rename(draft, this.#path);
       this.#saved = text;
     });
     this.#writing = written.catch(() => undefined);

@@ -41,6 +41,6 @@ function notReady(links: readonly LinkStatus[]): string | undefined {
 void runProgram({
   usage: "link",
   summary: "Forward this region's invalidations to the clusters of other regions.",
-  flags: { config: { value: "FILE", help: "YAML file with cache, targets and state" } },
+  flags: { config: { value: "FILE", help: "YAML file with cache and targets" } },
   run: (flags) => serveWorker(readConfig(flags, linkSettings), start),
 });

@@ -25,7 +25,10 @@ export type DataNode = {
   readonly calls: PeerCalls;
   /** 32 random hexadecimal digits, new in every process. */
   readonly bootId: string;
-  readonly state: Pick<ControlState, "clusterVersion" | "namespaces" | "nodes" | "settings">;
+  readonly state: Pick<
+    ControlState,
+    "clusterId" | "clusterVersion" | "namespaces" | "nodes" | "settings"
+  >;
   map(): ShardMap;
   shard(id: ShardId): ShardDriver | undefined;
   /** The copies here, if this process has a lease for so many milliseconds from `now` on. */

@@ -5,6 +5,7 @@ import { Random } from "../base/random.js";
 import { useShapeCompiler } from "../base/shape.js";
 import { shapeCompiler } from "../base/shape-compiler.js";
 import type { NodeDriver } from "../driver/node.js";
+import type { LinkHealth } from "../model/links.js";
 import { AdminService } from "./admin/admin-service.js";
 import { AutoSplit } from "./admin/auto-split.js";
 import { ChangesEverywhere } from "./admin/changes-everywhere.js";
@@ -26,6 +27,7 @@ import { ImportGate } from "./import/import-gate.js";
 import { ImportedCache, importedInvalidations, importedKeys } from "./import/imported-cache.js";
 import { InvalidationService } from "./invalidation/invalidation.js";
 import { hasKeys, KeyScan } from "./key-scan.js";
+import { IncomingLinks } from "./link/incoming-links.js";
 import { MemoryBalancer } from "./memory/memory-balancer.js";
 import { MemoryReports } from "./memory/memory-reports.js";
 import { OneSlotCache } from "./one-slot-cache.js";
@@ -66,13 +68,21 @@ export function createNodeServices<Worker extends WorkerView>(
   const map = () => node.map();
   const clusterVersion = () => node.state.clusterVersion;
   const slots = new OneSlots(namespaces);
+  const linkHealth = (): LinkHealth[] => [
+    ...outgoingLinks.local().map((link) => ({ isIncoming: false, ...link })),
+    ...incomingLinks.health(),
+  ];
   const admin = new AdminService({
     node,
     pid,
     hasKeys: (...question) => hasKeys(keys, ...question),
+    links: linkHealth,
   });
   const shards = new CacheService(dataNode, admin);
   const shardInvalidations = new InvalidationService(dataNode, shards);
+  const outgoingLinks = shardInvalidations.subscriptions.links;
+  const incomingLinks = new IncomingLinks(dataNode, admin);
+  node.options.engine.boundRenewals((namespace) => incomingLinks.lagMs(namespace));
   const ordered = new OrderedRequests(dataNode, shards, timers);
   const origins = createOriginServices<Worker>(node, new OneSlotCache(ordered, slots));
   const withOrigins = new OriginCache({ ...origins, clock }, namespaces);
@@ -96,6 +106,8 @@ export function createNodeServices<Worker extends WorkerView>(
     batched: new BatchedCommands(dataNode, runner),
     slots,
     shards,
+    incomingLinks,
+    linkHealth,
     origins,
     backend: { ...backend, policies },
     meter,

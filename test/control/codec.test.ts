@@ -46,6 +46,9 @@ const grants = items({
   namespaces: text,
 });
 
+const texts = fc.array(text, { maxLength: 3 });
+const incomingLink = { clusterId: text, name: text, address: text, namespaces: texts };
+
 /** Any content of every kind of command. */
 const contents: { [K in Command["kind"]]: Record<string, fc.Arbitrary<unknown>> } = {
   bootstrap: {
@@ -68,6 +71,8 @@ const contents: { [K in Command["kind"]]: Record<string, fc.Arbitrary<unknown>> 
       givenUp: text,
       leftOut: text,
       links: text,
+      removedLinks: texts,
+      incomingLinks: items(incomingLink),
       redisEvents: fc.constantFrom("cluster", "node"),
     }),
     shardCount: counter,
@@ -170,6 +175,9 @@ const contents: { [K in Command["kind"]]: Record<string, fc.Arbitrary<unknown>> 
   },
   "raise-lock-ttl": { name: fc.string(), ttlMs: fc.nat() },
   "end-lock-wait": { since: fc.nat(), ttlMs: fc.nat() },
+  "add-links": { names: texts },
+  "remove-link": { name: text },
+  "put-incoming-link": { link: fc.record(incomingLink), replaces: texts },
   "report-stale": {
     shard: fc.nat(),
     epoch: fc.nat(),

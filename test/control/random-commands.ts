@@ -19,12 +19,15 @@ import {
 import { roles } from "../../src/model/user.js";
 import { registerOf } from "./machine.js";
 
-/** These need closed shards or lost locks, which only the simulator's workloads produce. */
+/** These need closed shards, lost locks or other clusters, which only the simulator has. */
 type Simulated =
   | "raise-lock-ttl"
   | "end-lock-wait"
   | "report-stale"
   | "offer"
+  | "add-links"
+  | "remove-link"
+  | "put-incoming-link"
   | "restore"
   | "recover-namespace";
 

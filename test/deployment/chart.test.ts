@@ -66,7 +66,12 @@ describe.skipIf(!hasHelm)("the chart (needs helm in PATH or HELM_BIN)", () => {
       one.kind === kind && one.metadata?.name?.endsWith("-link");
     const file = (objects.find(isLink("ConfigMap")) as ConfigMap).data?.["link.yaml"];
     const { http: _http, ...options } = parse(file ?? "");
-    expect(linkSettings(options).targets.map(({ name }) => name)).toEqual(["us", "self"]);
+    const { token_file: tokenFile, ...us } = options.targets.us;
+    expect(tokenFile).toBe("/run/holdfast/target-0/token");
+    expect(linkSettings({ ...options, targets: { us } }).targets.map(({ name }) => name)).toEqual([
+      "us",
+      "self",
+    ]);
     expect(JSON.stringify(objects.find(isLink("StatefulSet")))).toContain('"secretName":"us"');
   });
 

@@ -234,7 +234,7 @@ it("refuses settings and merges that would endanger other regions", async () => 
   );
 });
 
-it("needs the role writer in a secured source, and a listed link", async () => {
+it("needs the role writer in a secured source", async () => {
   await using secure = await startSecureNode();
   const { admin } = secure.admin;
   await eventually(() => admin.setNamespace("default", { link: "deletes", ttl_max: "1h" }));
@@ -248,8 +248,8 @@ it("needs the role writer in a secured source, and a listed link", async () => {
     const own = { cache: secure.node.address, tls, state: join(folder, "secure.json") };
     return LinkWorker.start({ ...options, ...own }, { ...quiet, onWarning });
   };
-  await expect(start("writer")).rejects.toThrow("run: cachectl cluster set links=us");
-  await admin.setCluster({ links: "us" });
+  await expect(start("reader")).rejects.toThrow("role writer on *");
+  await (await start("writer")).close();
   const warnings: unknown[] = [];
   const reader = await start("reader", (...warning: unknown[]) => void warnings.push(warning));
   await eventually(() => expect(JSON.stringify(warnings)).toContain("role writer on *"));

@@ -74,6 +74,7 @@ const doors: Readonly<Record<string, readonly string[]>> = {
       (name) => `CacheService/${name}`,
     ),
     "OriginService/Work",
+    "InvalidationService/LinkHeartbeat",
     "OriginService/Import",
     "OriginService/SettleFailed",
   ],
@@ -93,8 +94,10 @@ const doors: Readonly<Record<string, readonly string[]>> = {
     ...["CancelOperation", "SetCluster", "UpgradeCluster", "ListHistory", "BackUpCluster"],
     "ReloadNode",
     "MoveMemory",
+    "RemoveLink",
     ...["ExportPolicy", "DiffPolicy", "ApplyPolicy"],
   ],
+  "add a link to another cluster (`writer` on `*`)": ["AddLinks"],
   "users, roles and tokens": [
     ...["ListUsers", "CreateUser", "DeleteUser", "ChangeGrants", "AddToken", "RevokeAccess"],
   ],

@@ -10,11 +10,13 @@ import { SimLinkWorker } from "../../world/sim/link/sim-link-worker.js";
 import type { Attempt } from "../../world/sim/sim-listener.js";
 import { Stage } from "./stage.js";
 
-export type RegionPlan = { readonly nodes?: number; readonly replicas?: number };
+type RegionPlan = { readonly nodes?: number; readonly replicas?: number };
 
 type LinkPlan = {
   readonly link?: string;
   readonly bytesMax?: number | undefined;
+  /** Runs before the workers first start. */
+  readonly prepare?: (links: LinkStage) => void;
   /** Further settings of the linked namespace. */
   readonly more?: Readonly<Record<string, string>>;
 };
@@ -50,7 +52,7 @@ export class LinkStage {
   constructor(
     stage: Stage,
     plans: readonly RegionPlan[],
-    { link = "deletes", bytesMax, more }: LinkPlan = {},
+    { link = "deletes", bytesMax, more, prepare }: LinkPlan = {},
   ) {
     this.#stage = stage;
     const { scheduler, random, knobs } = stage.cluster;
@@ -64,8 +66,8 @@ export class LinkStage {
       return { name: `r${at}`, stage: its, cluster, replicas: servers, isPartitioned: false };
     });
     this.world = new LinkedWorld([this.region(0), ...this.regions.slice(1)]);
-    this.#eventually("version 4 everywhere", (one) => {
-      return one.stage.isWhole() && one.cluster.control.newest.clusterVersion >= 4;
+    this.#eventually("version 5 everywhere", (one) => {
+      return one.stage.isWhole() && one.cluster.control.newest.clusterVersion >= 5;
     });
     for (const region of this.regions) {
       const worker = new SimLinkWorker(this.world, region, bytesMax);
@@ -77,8 +79,9 @@ export class LinkStage {
       });
       stage.assume(isCreated, "the namespace can be created");
     }
+    prepare?.(this);
     for (const worker of this.#workers.values()) worker.start();
-    this.#settle();
+    this.settle();
   }
 
   region(number: number): Region {
@@ -149,9 +152,41 @@ export class LinkStage {
     return end.kind === "reply" && end.reply.kind === "get" ? end.reply.status : undefined;
   }
 
+  /** Stores an item that no row has. It expires only if the namespace has a `ttl_max`. */
+  setOther(at: Region, key: string): void {
+    const isSet = this.#await<boolean>("a set", (done) =>
+      this.#announce(at, key, { by: "set" }, done),
+    );
+    this.#stage.assume(isSet, "an item can be stored");
+  }
+
+  /** Renews a TTL. Returns whether the item exists; undefined = the request failed. */
+  renew(at: Region, key: string, ttl: number): boolean | undefined {
+    const request = { ...itemOf(key), kind: "touch", ttl } as const;
+    const end = this.#await<Attempt>("a touch", (done) => this.#request(at, request, done));
+    if (end.kind !== "reply" || end.reply.kind !== "touch") return undefined;
+    return end.reply.status === "TOUCHED";
+  }
+
+  /** Changes or creates a namespace. */
+  configure({ stage }: Region, config: Record<string, string>, name = namespace): void {
+    const isDone = stage.admin(stage.leader(), name, (admin, ...rest) => {
+      if (name === namespace) admin.setNamespace({ name, config, expectVersion: 0 }, ...rest);
+      else admin.createNamespace({ name, config }, ...rest);
+    });
+    stage.assume(isDone, "the namespace can be configured");
+    stage.runFor(300);
+  }
+
+  /** Displaces everything from the link log of a key's shard, which is one of 32. */
+  overflowLog(key: string, name = namespace): void {
+    const long = `{${key}}`.padEnd(65_000, "x");
+    for (let count = 0; count < 18; count++) this.deleteOther(this.region(0), long, name);
+  }
+
   /** Deletes a key that no row has. */
-  deleteOther(at: Region, key: string): void {
-    const request = { kind: "delete", namespace, key: utf8(key) } as const;
+  deleteOther(at: Region, key: string, name = namespace): void {
+    const request = { kind: "delete", namespace: name, key: utf8(key) } as const;
     this.#await<Attempt>("a delete", (done) => this.#request(at, request, done));
   }
 
@@ -167,7 +202,7 @@ export class LinkStage {
       one.cluster.bootAll();
       return one.stage.isWhole();
     });
-    this.#settle();
+    this.settle();
     const before = this.#requests();
     for (const region of this.regions) for (const key of this.#keys) this.#checkFinal(region, key);
     const loads = this.#loads;
@@ -190,7 +225,7 @@ export class LinkStage {
   }
 
   /** Waits until all invalidations are delivered, and stay so. */
-  #settle(): void {
+  settle(): void {
     const isIdle = (region: Region): boolean =>
       this.#unannounced === 0 &&
       this.worker(region).isIdle &&
@@ -279,4 +314,13 @@ function itemOf(key: string) {
     identity: undefined,
     ...unset,
   } as const;
+}
+
+/** Two regions. The target has cached `key`, which is in the source's shard 0. */
+export function pair(stage: Stage, plan: RegionPlan = {}, options: LinkPlan = {}) {
+  const links = new LinkStage(stage, [{}, plan], options);
+  const [source, target] = [links.region(0), links.region(1)];
+  const key = stage.keyIn(0);
+  links.cache(target, key);
+  return { links, source, target, key, worker: links.worker(source) };
 }

@@ -3,6 +3,7 @@
 // may report missed invalidations.
 
 import { settingsForLease } from "../../../src/model/settings.js";
+import { SimLinkWorker } from "../../world/sim/link/sim-link-worker.js";
 import type { Directed } from "./directed.js";
 import { type Announcement, LinkStage, type Region } from "./link-stage.js";
 import type { Stage } from "./stage.js";
@@ -61,6 +62,19 @@ const linkFaults: Readonly<Record<string, Fault>> = {
     links.worker(region).stop("killed");
     return () => links.worker(region).start();
   },
+  "replace-worker"(links, region) {
+    links.worker(region).destroy();
+    return () => links.worker(region).start();
+  },
+  "second-worker"(links, region) {
+    const second = new SimLinkWorker(links.world, region, undefined);
+    second.isRejected = links.world.random.chance(0.3);
+    second.start();
+    return () => {
+      second.destroy();
+      links.worker(region).gaps += second.gaps;
+    };
+  },
   "restart-worker"(links, region) {
     links.worker(region).stop("graceful");
     return () => links.worker(region).start();
@@ -71,12 +85,6 @@ const lossyFaults: Readonly<Record<string, Fault>> = {
   "kill-all"(_links, { stage, cluster }) {
     for (const node of stage.others()) stage.kill(node);
     return () => cluster.bootAll();
-  },
-  "lose-state"(links, region) {
-    const worker = links.worker(region);
-    worker.stop("killed");
-    worker.saved.clear();
-    return () => worker.start();
   },
 };
 

@@ -3,7 +3,8 @@
 import { settingsForLease } from "../../../src/model/settings.js";
 import { hasMember } from "../../../src/model/shard-map.js";
 import type { Directed } from "./directed.js";
-import { LinkStage, type RegionPlan } from "./link-stage.js";
+import { LinkStage, pair } from "./link-stage.js";
+import { linkStateScenarios } from "./link-state.js";
 import { linkedClusters } from "./linked-clusters.js";
 import { stopAll } from "./restarts.js";
 import type { Stage } from "./stage.js";
@@ -11,23 +12,8 @@ import type { Stage } from "./stage.js";
 const knobs = { shards: 2, settings: { ...settingsForLease(1000), copies: 2 }, isWatched: false };
 const everywhere = { by: "key", wait: "ALL" } as const;
 
-/** Two regions. The target has cached `key`, which is in the source's shard 0. */
-function pair(stage: Stage, plan: RegionPlan = {}, options = {}) {
-  const links = new LinkStage(stage, [{}, plan], options);
-  const [source, target] = [links.region(0), links.region(1)];
-  const key = stage.keyIn(0);
-  links.cache(target, key);
-  return { links, source, target, key, worker: links.worker(source) };
-}
-
 function stall(replica: { isStalled: boolean } | undefined, isStalled: boolean): void {
   if (replica !== undefined) replica.isStalled = isStalled;
-}
-
-/** Displaces everything from the link log of a key's shard, which is one of 32. */
-function overflowLog(links: LinkStage, key: string): void {
-  const long = `{${key}}`.padEnd(65_000, "x");
-  for (let count = 0; count < 18; count++) links.deleteOther(links.region(0), long);
 }
 
 /** The source loses an invalidation that its link has not read. */
@@ -235,7 +221,7 @@ const scripts: readonly Directed[] = [
       const { links, source, target, key, worker } = pair(stage);
       target.isPartitioned = true;
       links.changed(source, key, { by: "delete" });
-      overflowLog(links, key);
+      links.overflowLog(key);
       stage.runFor(1200);
       worker.stop("killed");
       links.finish({ allowsGaps: false });
@@ -288,7 +274,7 @@ const scripts: readonly Directed[] = [
   },
   {
     name: "link-no-state",
-    rule: "§20 a worker without a saved position invalidates the whole namespace",
+    rule: "§20 a source that lost its data is a gap for a worker without a state file, too",
     script: (stage) => lostHistory(stage, false),
   },
   {
@@ -299,7 +285,7 @@ const scripts: readonly Directed[] = [
       const { links, source, key, worker } = pair(stage);
       worker.stop("graceful");
       links.changed(source, key, { by: "delete" });
-      overflowLog(links, key);
+      links.overflowLog(key);
       links.finish({ allowsGaps: true });
     },
   },
@@ -307,5 +293,5 @@ const scripts: readonly Directed[] = [
 
 export const linkScenarios: readonly Directed[] = [
   linkedClusters,
-  ...scripts.map((one) => ({ knobs, ...one })),
+  ...[...scripts, ...linkStateScenarios].map((one) => ({ knobs, ...one })),
 ];

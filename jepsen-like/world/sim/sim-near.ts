@@ -43,10 +43,10 @@ const stillMsMax = 3000;
 const { GetResponse } = cache.v1;
 
 /** Gives a client's router a node's map. */
-export function learnMap(router: Router, map: ShardMap, now: number): void {
+export function learnMap(router: Router, map: ShardMap, now: number, id = clusterId("sim")): void {
   const { mapVersion, shards, nodes } = map;
   const views = shards.map((shard) => ({ ...shard, primaryAddress: "" }));
-  const parts = { clusterId: clusterId("sim"), mapVersion, shards: views };
+  const parts = { clusterId: id, mapVersion, shards: views };
   router.learn(clusterMapOf({ ...parts, nodes: [...nodes.values()] }), now);
 }
 

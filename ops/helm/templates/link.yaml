@@ -8,7 +8,7 @@
 {{- if .Values.tls.enabled }}
 {{- $_ := set $config "tls" (dict "ca" "/run/holdfast/admin/ca.pem" "cert" "/run/holdfast/admin/client-admin.pem" "key" "/run/holdfast/admin/client-admin.key") }}
 {{- end }}
-{{- range $field := list "database" "replicas" "delay" }}
+{{- range $field := list "name" "database" "replicas" "delay" }}
 {{- with index $link $field }}{{ $_ := set $config $field . }}{{ end }}
 {{- end }}
 {{- /* Pod addresses of another Kubernetes cluster are rarely reachable, hence endpoints_only. */}}
@@ -18,7 +18,7 @@
 {{- $fields := omit $given "secret" | mergeOverwrite (dict "endpoints_only" true) }}
 {{- with $given.secret }}
 {{- $_ := set $fields "tls" (dict "ca" (printf "/run/holdfast/target-%d/ca.pem" (len $secrets))) }}
-{{- $_ := set $fields "token" (printf "${LINK_TOKEN_%d}" (len $secrets)) }}
+{{- $_ := set $fields "token_file" (printf "/run/holdfast/target-%d/token" (len $secrets)) }}
 {{- $secrets = append $secrets . }}
 {{- end }}
 {{- $_ := set $targets $target $fields }}
@@ -31,14 +31,14 @@ metadata:
 data:
   link.yaml: {{ toYaml $config | toJson }}
 ---
-# A StatefulSet, because a worker that loses its state file flushes the linked namespaces.
+# A StatefulSet, because the state file preserves a backlog that has left the link logs.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   {{- include "holdfast.metadata" (list . "-link") | nindent 2 }}
 spec:
   serviceName: {{ $name }}-link
-  replicas: {{ eq (include "holdfast.replicas" .) "0" | ternary 0 1 }}
+  replicas: {{ eq (include "holdfast.replicas" .) "0" | ternary 0 ($link.workers | default 1) }}
   podManagementPolicy: Parallel
   selector:
     matchLabels:
@@ -68,13 +68,6 @@ spec:
             # Restarts the pod when its configuration changes.
             - name: LINK_CONFIG_HASH
               value: {{ toYaml $config | sha256sum | quote }}
-            {{- range $at, $secret := $secrets }}
-            - name: LINK_TOKEN_{{ $at }}
-              valueFrom:
-                secretKeyRef:
-                  name: {{ quote $secret }}
-                  key: token
-            {{- end }}
           ports:
             - name: http
               containerPort: 7501
@@ -103,7 +96,7 @@ spec:
         - name: target-{{ $at }}
           secret:
             secretName: {{ quote $secret }}
-            items: [{ key: ca.pem, path: ca.pem }]
+            items: [{ key: ca.pem, path: ca.pem }, { key: token, path: token }]
         {{- end }}
   volumeClaimTemplates:
     - metadata:

@@ -87,6 +87,7 @@ const items: Readonly<Record<string, AccessRule>> = {
 const invalidations: Readonly<Record<string, AccessRule>> = {
   Subscribe: parts("read"),
   ListLinks: cluster("see"),
+  LinkHeartbeat: parts("write"),
   Trace: {
     ...cluster("see"),
     hides: (response: Spaced, seen) => {
@@ -160,6 +161,8 @@ const admin: Readonly<Record<string, AccessRule>> = {
   ChangeVoters: cluster("operate"),
   CancelOperation: cluster("operate"),
   SetCluster: cluster("operate"),
+  AddLinks: cluster("write"),
+  RemoveLink: cluster("operate"),
   UpgradeCluster: cluster("operate"),
   ListHistory: cluster("operate"),
   BackUpCluster: cluster("operate"),

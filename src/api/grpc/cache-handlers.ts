@@ -10,6 +10,7 @@ import type { DataReply, DataRequest } from "../../model/data-request.js";
 import { limits } from "../../model/limits.js";
 import type { ShardMap } from "../../model/shard-map.js";
 import type { TraceContext } from "../../model/trace-context.js";
+import { openWindow } from "../../platform/peer/peer-window.js";
 import type { ClientCache } from "../../service/client-cache.js";
 import { giveBack } from "../../service/give-back.js";
 import type {
@@ -155,7 +156,7 @@ function invalidateHandler(
   backend: CacheBackend,
   connections: ReadYourWritesTable,
 ): UntypedServiceImplementation[string] {
-  return unary<Message<"InvalidateRequest">, cache.v1.InvalidateResponse.$Properties>(
+  const handle = unary<Message<"InvalidateRequest">, cache.v1.InvalidateResponse.$Properties>(
     context,
     (request, deadline, reply, _caller, trace) => {
       const asked = { ...invalidation(request, deadline), trace };
@@ -169,11 +170,17 @@ function invalidateHandler(
         }
         if (!result.ok) reply.fail(result.error);
         else if (result.receipt.complete) {
-          reply.ok(invalidateResponse(result.receipt, backend.map().mapVersion));
+          // A part for each key would fill the flow control window of a distant caller.
+          const receipt = request.fromLink ? { ...result.receipt, parts: [] } : result.receipt;
+          reply.ok(invalidateResponse(receipt, backend.map().mapVersion));
         } else reply.fail(incomplete(result.receipt));
       });
     },
   );
+  return (...[call, send]: Parameters<typeof handle>) => {
+    if (call.request.fromLink) openWindow(call);
+    handle(call, send);
+  };
 }
 
 function scanHandler(

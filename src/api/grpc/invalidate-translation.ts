@@ -1,7 +1,7 @@
 // Translates gRPC invalidation requests, receipts and traces. An incomplete receipt becomes an
 // error that lists the shards that did not confirm.
 
-import { after, earlier, type Instant } from "../../base/time.js";
+import type { Instant } from "../../base/time.js";
 import { cache } from "../../gen/messages.js";
 import { countProblem, demand } from "../../model/argument-check.js";
 import { limits } from "../../model/limits.js";
@@ -11,7 +11,6 @@ import type {
   ReceiptPart,
 } from "../../service/invalidation/invalidation.js";
 import type { Receipts, Trace } from "../../service/invalidation/receipts.js";
-import type { LinkProgress } from "../../service/link/link-progress.js";
 import { keyField, namespaceName, refusal, tagsField } from "./request-fields.js";
 import { type CallContext, unary } from "./unary.js";
 
@@ -28,6 +27,9 @@ export function invalidation(message: cache.v1.InvalidateRequest, deadline: Inst
   if (!soft && message.mode !== Mode.HARD)
     throw refusal(`unknown mode ${message.mode}; use HARD or SOFT`);
   demand(countProblem("keys", keys.length, limits.invalidateTargetsMax));
+  if (message.gap && !(message.local && isWholeNamespace(message))) {
+    throw refusal("gap requires local and scope NAMESPACE");
+  }
   return {
     namespace: namespaceName(message.namespace),
     keys: keys.map(keyField),
@@ -36,7 +38,7 @@ export function invalidation(message: cache.v1.InvalidateRequest, deadline: Inst
     soft,
     wait: wait(message.wait),
     region: message.region,
-    local: message.local,
+    local: message.gap ? "gap" : message.local,
     deadline,
   };
 }
@@ -107,20 +109,6 @@ export function traceHandler(context: CallContext, receipts: Pick<Receipts, "tra
         } else if (trace !== undefined) reply.ok(traceResponse(trace));
         else
           reply.fail(refusal(`invalidation receipt ${JSON.stringify(id)} not found`, "NOT_FOUND"));
-      });
-    },
-  );
-}
-
-/** Milliseconds after which the status of links omits an unresponsive node. */
-const askLinksMs = 1000;
-
-export function listLinksHandler(context: CallContext, progress: Pick<LinkProgress, "everywhere">) {
-  return unary<cache.v1.ListLinksRequest, cache.v1.ListLinksResponse.$Properties>(
-    context,
-    (_request, deadline, reply) => {
-      progress.everywhere(earlier(deadline, after(context.clock.now(), askLinksMs)), (all) => {
-        reply.ok({ links: all.map((link) => ({ ...link, connected: link.isConnected })) });
       });
     },
   );

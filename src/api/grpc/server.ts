@@ -21,7 +21,8 @@ import { type CacheBackend, cacheHandlers } from "./cache-handlers.js";
 import { callerOf, guarded, provenNode } from "./guarded.js";
 import { type ImportBackend, ImportStreams } from "./import-streams.js";
 import { addReflection, HealthService } from "./introspection.js";
-import { listLinksHandler, traceHandler } from "./invalidate-translation.js";
+import { traceHandler } from "./invalidate-translation.js";
+import { linkHandlers } from "./link-handlers.js";
 import { NodeRelay, type RelayBackend } from "./node-relay.js";
 import { type OriginBackend, OriginStreams } from "./origin-streams.js";
 import { FrameListener, type StreamHandler } from "./session/frame-listener.js";
@@ -37,7 +38,7 @@ export type GrpcServerOptions = {
   readonly cache: Pick<CacheBackend, "keys" | "region" | "map">;
   readonly services: Pick<
     NodeServices,
-    "cacheFor" | "connect" | "fastPathFor" | "invalidationsFor"
+    "cacheFor" | "connect" | "fastPathFor" | "incomingLinks" | "invalidationsFor"
   >;
   readonly topology: TopologyBackend;
   readonly admin: NodeBackend;
@@ -136,7 +137,7 @@ export class GrpcServer {
     server.addService(invalidationServiceWithFrames, {
       subscribe: this.#subscribers.accept,
       trace: traceHandler(context, invalidations.receipts),
-      listLinks: listLinksHandler(context, invalidations.subscriptions.links),
+      ...linkHandlers(context, invalidations.subscriptions.links, services.incomingLinks),
     });
     server.addService(tolerant(originServiceDefinition), {
       ...this.#origins.handlers,

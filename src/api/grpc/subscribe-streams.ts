@@ -150,9 +150,10 @@ function subscriberOf(request: cache.v1.SubscribeRequest) {
     const text = `client_id has ${clientId.length} characters`;
     throw refusal(`${text}; at most ${limits.clientIdMax} are allowed`);
   }
+  const { link: name, linkClusterId: clusterId, linkFromStart: isFromStart } = request;
   return {
     name: clientId,
-    link: request.link || undefined,
+    link: name === "" ? undefined : { name, clusterId, isFromStart },
     neverLapses,
     ignoresKeys,
     namespaces: namespaces.length === 0 ? undefined : new Set(namespaces.map(namespaceName)),
@@ -210,13 +211,13 @@ function newsMessage(news: ShardNews): cache.v1.ShardNews.$Properties {
 function eventMessage(event: Forget): cache.v1.ShardNews.Event.$Shape {
   const { sequence: at } = event;
   if (event.kind === "lost") return { target: "lostAfter", lostAfter: event.after, sequence: at };
-  const { namespace, soft = false } = event;
+  const { namespace, soft = false, gap = false } = event;
   switch (event.kind) {
     case "key":
       return { namespace, target: "key", key: event.key, sequence: at, soft };
     case "tag":
       return { namespace, target: "tag", tag: event.tag, sequence: at, soft };
     case "namespace":
-      return { namespace, target: "wholeNamespace", wholeNamespace: true, sequence: at, soft };
+      return { namespace, target: "wholeNamespace", wholeNamespace: true, sequence: at, soft, gap };
   }
 }

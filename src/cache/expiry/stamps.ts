@@ -13,6 +13,8 @@ const alive = 0 as Sequence;
 export type NamespaceStamps = {
   /** The last invalidation of the whole namespace: by record, generation or first config. */
   readonly all: Sequence;
+  /** A later one that spared the items without a TTL; 0 = none. */
+  readonly expiring: Sequence;
   /** Tagged items with a lower stamp are dead, since cluster version 1 forgot which tags died. */
   readonly floor: Sequence;
   /** The record that raised the floor. */
@@ -29,6 +31,7 @@ export type NamespaceStamps = {
 /** The invalidations of one namespace in one shard. */
 export class InvalidationStamps implements NamespaceStamps {
   all = 0 as Sequence;
+  expiring = 0 as Sequence;
   floor = 0 as Sequence;
   floorRaisedAt = 0 as Sequence;
   newest = 0 as Sequence;
@@ -55,7 +58,18 @@ export class InvalidationStamps implements NamespaceStamps {
   invalidateAll(sequence: Sequence): void {
     this.#allBefore = this.all;
     this.all = sequence;
+    this.expiring = alive;
     this.#kills(sequence);
+  }
+
+  invalidateExpiring(sequence: Sequence): void {
+    this.expiring = sequence;
+    this.#kills(sequence);
+  }
+
+  /** The last invalidation that affects every load. */
+  get allLoads(): Sequence {
+    return this.expiring || this.all;
   }
 
   invalidateTag(tag: string, sequence: Sequence, now: ShardTime): void {
@@ -80,6 +94,7 @@ export class InvalidationStamps implements NamespaceStamps {
   /** Replaces this by another copy's state. The stamps of tags are loaded separately. */
   load(from: NamespaceStamps): void {
     this.all = from.all;
+    this.expiring = from.expiring;
     this.#allBefore = #allBefore in from ? from.#allBefore : alive;
     this.floor = from.floor;
     this.floorRaisedAt = from.floorRaisedAt;
@@ -100,6 +115,8 @@ export class InvalidationStamps implements NamespaceStamps {
   killOf(items: ItemLayout, item: Handle): Sequence {
     const stamp = items.stamp(item);
     if (stamp >= this.newest) return alive;
+    // ⚑ gap-kills-expiring
+    if (stamp < this.expiring && items.expiresAt(item) !== 0) return this.expiring;
     if (!items.isTagged(item)) return stamp < this.all ? this.#killOfAll(stamp) : alive;
     return items.survived(item) >= this.#survivor ? alive : this.#killOfTagged(items, item);
   }
@@ -130,7 +147,7 @@ export class InvalidationStamps implements NamespaceStamps {
    */
   tooLateFor(stamp: number, tags: readonly string[]): Sequence {
     let late = 0;
-    if (stamp < this.all) late = this.all;
+    if (stamp < this.allLoads) late = this.allLoads;
     if (tags.length > 0 && stamp < this.floor) late = Math.max(late, this.floorRaisedAt);
     // ⚑ late-for-forgotten-tags
     if (tags.length > 0 && stamp < this.forgotten) late = Math.max(late, this.forgotten);

@@ -29,6 +29,12 @@ export function decideInvalidation(
 ): Evaluation {
   const malformed = checkTags(request.tags);
   if (malformed !== undefined) return malformed;
+  if (request.local === "gap" && decision.namespace.config.eviction === "none") {
+    return refuse(
+      "INVALID_ARGUMENT",
+      `a link cannot flush ${request.namespace}: it has eviction=none`,
+    );
+  }
   const tags = [...new Set(request.tags)];
   const { tagsAtOnceMax } = decision.state.floors;
   if (tags.length > tagsAtOnceMax) {
@@ -36,12 +42,23 @@ export function decideInvalidation(
   }
   return {
     kind: "apply",
-    records: request.soft ? softRecords(decision, tags) : hardRecords(decision, tags),
+    records: recordsOf(decision, request, tags),
     insync: true,
     outcome: done,
     // ⚑ invalidation-in-sync
     existed: decision.namespace.heldItems() > 0,
   };
+}
+
+function recordsOf(
+  decision: Decision,
+  { soft, local }: InvalidateShardRequest,
+  tags: readonly string[],
+): DataRecord[] {
+  const { id: namespace, isVolatile } = decision.namespace;
+  // ⚑ gap-spares-unevictable
+  if (local === "gap" && isVolatile) return [{ kind: "invalidate-expiring", namespace }];
+  return soft ? softRecords(decision, tags) : hardRecords(decision, tags);
 }
 
 /** Invalidates these tags of the namespace, or all of it if there are none. */

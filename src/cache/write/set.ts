@@ -20,6 +20,7 @@ import { none } from "../eviction/item-access.js";
 import { neverFresh } from "../expiry/expirations.js";
 import type { Namespace } from "../namespace.js";
 import { type Decision, done, type Target } from "./decision.js";
+import { isSpared, renewedExpiry, renewedStamp } from "./renewal.js";
 import {
   checkIncrement,
   checkSet,
@@ -144,8 +145,22 @@ export function decideTouch(decision: Decision, target: Target, request: TouchRe
       insync: insync || reveals > 0,
     };
   }
-  const expiry = decision.expiry(target, request.ttl);
+  const expiry = renewedExpiry(decision, target.live, decision.expiry(target, request.ttl));
   const outcome: MutationOutcome = { status: "TOUCHED", value: 0, expiresAt: expiry };
+  if (isSpared(decision, target.live)) {
+    const item = decision.state.items.fields(target.live);
+    return stored(decision, target, outcome, {
+      ...rareFields.of(item),
+      kind: "set",
+      namespace: decision.namespace.id,
+      key: request.key,
+      value: Uint8Array.from(item.value),
+      expiresAt: expiry,
+      stamp: renewedStamp(decision, target.live),
+      insync: true,
+      dedupe: decision.dedupe(outcome),
+    });
+  }
   const record: DataRecord = {
     kind: "touch",
     namespace: decision.namespace.id,

@@ -9,6 +9,7 @@ import type { StepItem } from "../../model/step.js";
 import { none } from "../eviction/item-access.js";
 import { type Extras, noExtras } from "../item/item-extras.js";
 import type { Decision, Target } from "./decision.js";
+import { renewedStamp } from "./renewal.js";
 import type { DraftPages } from "./step-pages.js";
 
 export class Draft implements StepItem {
@@ -113,14 +114,14 @@ export class Draft implements StepItem {
     if (kind === undefined) return undefined;
     if (kind === "delete") return { kind, key };
     if (kind === "touch") return { kind, key, expiresAt };
-    const { state, namespace, last } = this.#decision;
+    const { namespace, last } = this.#decision;
     const isNew = this.#newTags !== undefined;
     const { tags, kept } = isNew ? noExtras : this.#storedExtras();
     return {
       kind,
       key,
       value: this.value,
-      stamp: isNew ? last : state.items.stamp(this.target.live),
+      stamp: isNew ? last : renewedStamp(this.#decision, this.target.live),
       expiresAt,
       tags: this.#newTags ?? tags,
       graceMs: isNew ? namespace.config.ttlGraceMs : kept.graceMs,

@@ -25,6 +25,7 @@ import { type Handle, none } from "../eviction/item-access.js";
 import type { NewItem } from "../node-memory.js";
 import { keysFrom } from "../walk.js";
 import { type Decision, stillDirty, type Target } from "./decision.js";
+import { isSpared, renewedExpiry } from "./renewal.js";
 import { checkItemTags, checkKey, checkTtl, checkValue } from "./request-check.js";
 import type { Stored } from "./room.js";
 import { Draft } from "./step-draft.js";
@@ -166,8 +167,14 @@ export class StepView implements StepItems {
     const draft = this.#draftForWrite(key);
     if (!draft.exists) return false;
     draft.expiry = this.#expiryOf(draft, ttl);
-    draft.change ??= "touch";
     const { live } = draft.target;
+    if (draft.change !== "set") {
+      draft.change = "touch";
+      draft.expiry = renewedExpiry(this.#decision, live, draft.expiry);
+      if (isSpared(this.#decision, live)) {
+        this.set(key, draft.value, { ttl: "keep", tags: [], pages: this.pages(key) });
+      }
+    }
     // ⚑ shorter-ttl-awaits-replicas
     if (live !== none && isSooner(draft.expiry, this.#decision.state.items.expiresAt(live))) {
       this.awaitCopies();

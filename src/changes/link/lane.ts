@@ -5,7 +5,7 @@
 
 import { after, type Instant, longAgo, never } from "../../base/time.js";
 import type { LogPosition } from "../log-position.js";
-import { type Batch, NameSet, type Names, type Oldest, older } from "./name-set.js";
+import { type Batch, bytesIn, NameSet, type Names, type Oldest, older } from "./name-set.js";
 import { ReplicaGate } from "./replica-gate.js";
 
 export type LaneOptions = {
@@ -26,12 +26,18 @@ export type LaneTask =
   | { readonly kind: "replayed"; readonly replica: number };
 
 /** A node processes one request without yielding, so requests stay small. */
-const requestMax = { names: 256, bytes: 256 * 1024 };
+const requestMax = { names: 256, bytes: 64 * 1024 };
 /** With rounds this far apart, the limit covers a round trip of 500 ms in two namespaces. */
 const roundsApartMs = 4;
 const inFlightMax = 256;
 /** Large backlogs are sent a few requests at a time, so that the target keeps serving. */
 const namesInFlightMax = 8192;
+/**
+ * The limit on bytes in flight grows while responses are quick, and shrinks while they are slow.
+ * Otherwise all requests on a narrow network would time out together.
+ */
+const windowBytes = { min: 128 * 1024, max: 4 * 1024 * 1024 };
+const slowMs = 1000;
 const pollMs = 10;
 const backoffMsMin = 50;
 const backoffMsMax = 500;
@@ -42,11 +48,14 @@ type Poll = { isRunning: boolean; notBefore: Instant };
 export class Lane {
   readonly #isSelf: boolean;
   readonly #pending: NameSet;
-  readonly #inFlight = new Set<Batch>();
+  /** With the time when each was sent. */
+  readonly #inFlight = new Map<Batch, Instant>();
   readonly #gate: ReplicaGate | undefined;
   readonly #replicaPolls: readonly Poll[];
   #positionAt: Instant = longAgo;
   #namesInFlight = 0;
+  #bytesInFlight = 0;
+  #window = windowBytes.min;
   #received = 0;
   #sendAt: Instant = longAgo;
   /** 0 while requests succeed. */
@@ -84,13 +93,13 @@ export class Lane {
 
   /** The namespaces that have unconfirmed invalidations. */
   get namespaces(): string[] {
-    const sent = Array.from(this.#inFlight, ({ namespace }) => namespace);
+    const sent = Array.from(this.#inFlight.keys(), ({ namespace }) => namespace);
     return [...new Set([...sent, ...this.#sets().flatMap((set) => set.namespaces)])];
   }
 
   /** Everything that is unconfirmed, for a successor to {@link add}. */
   unconfirmed(): Names[] {
-    return [...this.#inFlight, ...this.#sets().flatMap((set) => set.batches())];
+    return [...this.#inFlight.keys(), ...this.#sets().flatMap((set) => set.batches())];
   }
 
   add(names: Names, now: Instant): void {
@@ -107,7 +116,7 @@ export class Lane {
     const tasks: LaneTask[] = [];
     if (now >= this.#sendAt && this.#canSend()) {
       this.#sendAt = after(now, this.#backoffMs || roundsApartMs);
-      while (this.#canSend()) tasks.push(...this.#send());
+      while (this.#canSend()) tasks.push(...this.#send(now));
     }
     if (this.#gate?.needsPosition && now >= this.#positionAt) {
       this.#gate.close();
@@ -133,6 +142,14 @@ export class Lane {
 
   /** @param isConfirmed false = it failed, or its outcome is unknown */
   sent(batch: Batch, isConfirmed: boolean, now: Instant): void {
+    const bytes = bytesIn(batch);
+    const tookMs = now - (this.#inFlight.get(batch) ?? now);
+    // The window that the present rate would deliver in `slowMs`, approached a request at a time.
+    const growth = bytes * (Math.min(4, slowMs / Math.max(1, tookMs)) - 1);
+    const isLimiting = 2 * this.#bytesInFlight >= this.#window || !this.#pending.isEmpty;
+    const window = isConfirmed ? this.#window + (isLimiting ? growth : 0) : 0;
+    this.#window = Math.min(windowBytes.max, Math.max(windowBytes.min, window));
+    this.#bytesInFlight -= bytes;
     this.#inFlight.delete(batch);
     this.#namesInFlight -= Math.max(1, batch.names.length);
     if (isConfirmed) {
@@ -165,14 +182,16 @@ export class Lane {
   /** A failing target gets one request at a time. */
   #canSend(): boolean {
     const hasRoom = this.#inFlight.size < (this.#backoffMs > 0 ? 1 : inFlightMax);
-    return hasRoom && this.#namesInFlight < namesInFlightMax && !this.#pending.isEmpty;
+    const isOpen = this.#namesInFlight < namesInFlightMax && this.#bytesInFlight < this.#window;
+    return hasRoom && isOpen && !this.#pending.isEmpty;
   }
 
   /** The names leave the pending set, so one that arrives again meanwhile is sent again. */
-  #send(): LaneTask[] {
+  #send(now: Instant): LaneTask[] {
     const batch = this.#pending.take(requestMax);
     if (batch === undefined) return [];
-    this.#inFlight.add(batch);
+    this.#inFlight.set(batch, now);
+    this.#bytesInFlight += bytesIn(batch);
     this.#namesInFlight += Math.max(1, batch.names.length);
     return [{ kind: "send", batch }];
   }
@@ -188,7 +207,7 @@ export class Lane {
   #oldest(): Oldest | undefined {
     let oldest = older(this.#pending.oldest, this.#gate?.oldest);
     // ⚑ link-confirms-after-receipt
-    for (const batch of this.#inFlight) oldest = older(oldest, batch.oldest);
+    for (const batch of this.#inFlight.keys()) oldest = older(oldest, batch.oldest);
     return oldest;
   }
 }

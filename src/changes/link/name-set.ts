@@ -6,7 +6,8 @@ import type { Instant } from "../../base/time.js";
 /** The invalidations of one request. Without names, the whole namespace is meant. */
 export type Names = {
   readonly namespace: string;
-  readonly kind: "keys" | "tags" | "whole";
+  /** A `gap` replaces unknown names. Unlike `whole`, it spares unevictable items. */
+  readonly kind: "keys" | "tags" | "whole" | "gap";
   readonly soft: boolean;
   /** Keys have one character for each byte. */
   readonly names: readonly string[];
@@ -32,7 +33,7 @@ export class NameSet {
   readonly #groups = new Map<string, Group>();
   #bytes = 0;
 
-  /** @param bytesMax beyond it, the largest group of names is replaced by its whole namespace */
+  /** @param bytesMax beyond it, the largest group of names is replaced by a gap */
   constructor(bytesMax: number) {
     this.#bytesMax = bytesMax;
   }
@@ -119,12 +120,16 @@ export class NameSet {
     this.#groups.delete(idOf(largest));
     this.#bytes -= largest.bytes;
     // ⚑ link-overflow-is-whole
-    this.add({ ...largest, kind: "whole", names: [] });
+    this.add({ ...largest, kind: "gap", names: [] });
   }
 }
 
 function idOf({ namespace, kind, soft }: Omit<Names, "names">): string {
   return `${kind} ${soft} ${namespace}`;
+}
+
+export function bytesIn({ names }: Names): number {
+  return names.reduce((sum, name) => sum + bytesOf(name), 0);
 }
 
 function bytesOf(name: string): number {

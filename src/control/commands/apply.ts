@@ -18,6 +18,7 @@ import {
   applyHandOverShard,
   applyTransfer,
 } from "./hand-over.js";
+import { applyAddLinks, applyPutIncomingLink, applyRemoveLink } from "./links.js";
 import { applyEndLockWait, applyRaiseLockTtl } from "./lock-waits.js";
 import { applyReportLoss, applyReportStale } from "./losses.js";
 import { applyBeginMerge, applyMerge } from "./merges.js";
@@ -142,6 +143,12 @@ function applyKind(draft: Draft, command: Command): CommandResult {
       return applyEffective(draft, command);
     case "report-loss":
       return applyReportLoss(draft, command);
+    case "add-links":
+      return applyAddLinks(draft, command);
+    case "remove-link":
+      return applyRemoveLink(draft, command);
+    case "put-incoming-link":
+      return applyPutIncomingLink(draft, command);
     case "report-stale":
       return applyReportStale(draft, command);
     case "raise-lock-ttl":

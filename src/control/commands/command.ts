@@ -32,6 +32,7 @@ import type {
   ShardTime,
   Slot,
 } from "../../model/ids.js";
+import { incomingLink } from "../../model/links.js";
 import { namespaceConfig } from "../../model/namespace-config.js";
 import { eventScopes, journalModes, settings } from "../../model/settings.js";
 import { member, registration, shardExpectation } from "../../model/shard-map.js";
@@ -179,6 +180,8 @@ const command = union({
     expectVersion: optional(counter()),
     /** Whether the operator named the read mode. */
     setsReadMode: lackable(since(2, optional(flag), undefined), undefined),
+    /** Set if a Redis client's CONFIG SET asks for it. */
+    isConfigSet: lackable(since(5, optional(flag), undefined), undefined),
   }),
   /** Raises a namespace's generation, which empties it. */
   "flush-namespace": struct({ name: text() }),
@@ -363,6 +366,11 @@ const command = union({
   restore: kindSince(4, struct({ shard: counter<ShardId>(), since: counter<Epoch>(), by: member })),
   /** An operator ends a namespace's wait for missing journals, or else for lost locks. */
   "recover-namespace": kindSince(4, struct({ name: text(), locks: flag })),
+  "add-links": kindSince(5, struct({ names: list(text()) })),
+  /** Removes the outgoing and the incoming link of this name. */
+  "remove-link": kindSince(5, struct({ name: text() })),
+  /** Adds or updates an incoming link, and removes those of the clusters that it replaces. */
+  "put-incoming-link": kindSince(5, struct({ link: incomingLink, replaces: list(text()) })),
 });
 
 export type Command = ValueOf<typeof command>;
@@ -411,6 +419,9 @@ export type LeaveRegionsOut = Of<"leave-regions-out">;
 export type SettleNewcomers = Of<"settle-newcomers">;
 export type NoteChange = Of<"note-change">;
 export type ApplyPolicy = Of<"apply-policy">;
+export type AddLinks = Of<"add-links">;
+export type RemoveLink = Of<"remove-link">;
+export type PutIncomingLink = Of<"put-incoming-link">;
 export type CreateUser = Of<"create-user">;
 export type DeleteUser = Of<"delete-user">;
 export type ChangeGrants = Of<"change-grants">;

@@ -3,6 +3,7 @@
 
 import type { NamespaceId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
+import { linkStateSince } from "../../model/links.js";
 import { defaultNamespaceName, type NamespaceConfig } from "../../model/namespace-config.js";
 import type { NamespaceRecord } from "../state/control-state.js";
 import type { Draft } from "../state/draft.js";
@@ -17,6 +18,7 @@ import type {
 } from "./command.js";
 import { oneSlotRefusal } from "./one-slot-budget.js";
 import { done, type Refusal, refused } from "./outcome.js";
+import { withOverridesAfter } from "./overrides.js";
 
 export function newNamespace(
   index: number,
@@ -51,7 +53,12 @@ export function applyCreateNamespace(draft: Draft, command: CreateNamespace): Co
 export function addNamespace(draft: Draft, name: string, config: NamespaceConfig): NamespaceId {
   const id = draft.nextNamespaceId();
   const isObeyed = draft.clusterVersion >= 2 ? { hasReadMode: true } : {};
-  draft.putNamespace({ ...newNamespace(draft.index, name, config), id, ...isObeyed });
+  draft.putNamespace({
+    ...newNamespace(draft.index, name, config),
+    id,
+    ...isObeyed,
+    ...linking(draft, config),
+  });
   draft.note({ kind: "namespace-create", to: name });
   return id;
 }
@@ -72,7 +79,9 @@ export function applySetNamespace(draft: Draft, command: SetNamespace): CommandR
     oneSlotRefusal(draft, name, config, namespace.config);
   if (refusal !== undefined) return refused(draft, refusal.code, refusal.message);
   const isObeyed = command.setsReadMode && draft.clusterVersion >= 2 ? { hasReadMode: true } : {};
-  replaceConfig(draft, { ...namespace, ...isObeyed }, config);
+  const isConfigSet = command.isConfigSet === true && draft.clusterVersion >= 5;
+  const changed = withOverridesAfter(namespace, config, isConfigSet);
+  replaceConfig(draft, { ...changed, ...isObeyed }, config);
   return done(draft, namespace.id);
 }
 
@@ -85,8 +94,14 @@ export function replaceConfig(
   // Changing one_slot maps keys to other slots, where existing items would never be found.
   const hasMoved = config.oneSlot !== namespace.config.oneSlot;
   const generation = namespace.generation + (hasMoved ? 1 : 0);
-  draft.putNamespace({ ...namespace, version: draft.index, generation, config });
+  const linked = namespace.config.link === "none" && linking(draft, config);
+  draft.putNamespace({ ...namespace, version: draft.index, generation, config, ...linked });
   draft.note({ kind: "namespace-set", to: namespace.name });
+}
+
+/** A loss of data before a namespace was linked is no gap for its links. */
+function linking(draft: Draft, { link }: NamespaceConfig): Pick<NamespaceRecord, "linkedAt"> {
+  return link === "none" || draft.clusterVersion < linkStateSince ? {} : { linkedAt: draft.index };
 }
 
 export function applyFlushNamespace(draft: Draft, command: FlushNamespace): CommandResult {

@@ -6,6 +6,7 @@
 import { changedGrants } from "../../model/access.js";
 import type { SettingsChange } from "../../model/cluster-settings.js";
 import { limits } from "../../model/limits.js";
+import { linkStateSince } from "../../model/links.js";
 import {
   defaultNamespaceName,
   isVolatile,
@@ -18,9 +19,11 @@ import { type ControlState, type NamespaceRecord, readModeOf } from "../state/co
 import type { Draft } from "../state/draft.js";
 import { growthRefusal } from "./budget.js";
 import type { ApplyPolicy, CommandResult } from "./command.js";
+import { linksAfterPolicy } from "./links.js";
 import { addNamespace, configRefusal, databaseRefusal, replaceConfig } from "./namespaces.js";
 import { oneSlotRefusal } from "./one-slot-budget.js";
 import { conflict, done, type Refusal, refused } from "./outcome.js";
+import { overridingValues, withOverridesUnder } from "./overrides.js";
 import { applyChangeSettings } from "./settings.js";
 import { applyChangeGrants, applyCreateUser, applyDeleteUser } from "./users.js";
 
@@ -87,12 +90,18 @@ function applyNamespacesAndSettings(draft: Draft, command: ApplyPolicy): Refusal
     draft.dropNamespace(name);
     draft.note({ kind: "namespace-delete", from: name });
   }
-  const declared = withComputedValues(command.namespaces, before);
+  for (const { name, config } of command.namespaces) {
+    const present = before.get(name);
+    if (present?.overridden !== undefined) draft.putNamespace(withOverridesUnder(present, config));
+  }
+  const declared = withComputedValues(command.namespaces, draft.namespaces);
   putNamespaces(draft, declared);
   // A new home region adjusts the lease and the size of `default`. Declared values override both.
-  const { leaseMs } = command.settings;
+  const { leaseMs, links: listed } = command.settings;
+  const isAdditive = draft.clusterVersion >= linkStateSince;
+  const links = isAdditive ? linksAfterPolicy(draft.settings, listed) : listed;
   const refusal =
-    changeSettings(draft, { ...command.settings, leaseMs: undefined }) ??
+    changeSettings(draft, { ...command.settings, links, leaseMs: undefined }) ??
     changeSettings(draft, { ...noChange, leaseMs });
   if (refusal !== undefined) return at("cluster", refusal);
   putNamespaces(draft, declared);
@@ -106,14 +115,18 @@ function changeSettings(draft: Draft, declared: SettingsChange): Refusal | undef
   return result.ok ? undefined : result;
 }
 
-/** Keeps what the cluster manages: automatic sizes and the phase of an import. */
+/** Keeps what others manage: automatic sizes, the phase of an import, and CONFIG SET. */
 function withComputedValues(declared: Declared, namespaces: Namespaces): Declared {
   const balanced = balancedNames(declared, namespaces);
   return declared.map(({ name, config }) => {
-    const present = namespaces.get(name)?.config;
-    if (present === undefined) return { name, config };
+    const record = namespaces.get(name);
+    if (record === undefined) return { name, config };
+    const present = record.config;
     const { maxBytes } = config.maxBytesPct > 0 || balanced.has(name) ? present : config;
-    return { name, config: { ...config, maxBytes, import: present.import } };
+    return {
+      name,
+      config: { ...config, ...overridingValues(record), maxBytes, import: present.import },
+    };
   });
 }
 

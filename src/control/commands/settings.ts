@@ -6,6 +6,7 @@ import { nextLeaseStep, withPatience } from "../lease/length.js";
 import type { Draft } from "../state/draft.js";
 import { recutFirstNamespace, settingsRefusal } from "./budget.js";
 import type { ChangeSettings, CommandResult, StepLease } from "./command.js";
+import { withLinks } from "./links.js";
 import { conflict, done, type Refusal, refused } from "./outcome.js";
 import { placementRefusal, regionChange, timedForRegions } from "./region-settings.js";
 
@@ -34,7 +35,7 @@ export function applyChangeSettings(draft: Draft, command: ChangeSettings): Comm
   if (journal !== undefined) settings = { ...settings, journal };
   if (recoveryTimeoutMs !== undefined) settings = { ...settings, recoveryTimeoutMs };
   if (redisEvents !== undefined) settings = { ...settings, redisEvents };
-  if (links !== undefined) settings = { ...settings, links };
+  if (links !== undefined) settings = { ...settings, ...withLinks(draft, links) };
   if (leaseMs !== undefined) settings = withPatience(settings, leaseMs, leaseUsualMs);
   else if (regions.changes.length > 0) settings = timedForRegions(settings, before);
   draft.changeSettings(settings);

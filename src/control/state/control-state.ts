@@ -69,6 +69,10 @@ const node = joined(
 );
 export type NodeRecord = ValueOf<typeof node>;
 
+/** The settings of a namespace that CONFIG SET can change. */
+export const overridable = ["eviction", "keyspaceEvents"] as const;
+const override = struct({ setting: word(overridable), before: text() });
+
 /** `version` = log index of its last change of config or generation. */
 const namespace = struct({
   id: counter<NamespaceId>(),
@@ -86,6 +90,10 @@ const namespace = struct({
   hasReadMode: lackable(since(2, optional(flag), undefined), undefined),
   /** No lock with a longer TTL was granted; undefined = none was granted. */
   lockTtlMs: lackable(since(4, optional(counter()), undefined), undefined),
+  /** The index of the entry that last linked it; undefined = unknown, or it never was. */
+  linkedAt: lackable(since(5, optional(counter()), undefined), undefined),
+  /** The settings that CONFIG SET has changed, with the values that they had before. */
+  overridden: lackable(since(5, optional(list(override)), undefined), undefined),
 });
 export type NamespaceRecord = ValueOf<typeof namespace>;
 

@@ -11,6 +11,7 @@ import {
   recordsIn,
 } from "../../model/data-record.js";
 import type { NamespaceId } from "../../model/ids.js";
+import { gapTag, linkStateSince } from "../../model/links.js";
 import type { LinkMode } from "../../model/namespace-config.js";
 import { homeTagOf } from "../../model/one-slot.js";
 import type { SlotRange } from "../../model/shard-map.js";
@@ -57,17 +58,19 @@ export function linkedIn(namespaces: ControlState["namespaces"]): Linked {
 }
 
 export class LinkRecords {
-  readonly #store: Pick<ShardStore, "configOf" | "resolve">;
+  readonly #store: Pick<ShardStore, "configOf" | "resolve" | "links">;
   #linked: Linked = new Map();
   #retainedBytes = retainedBytesMin;
+  #hasLinkState = false;
 
-  constructor(store: Pick<ShardStore, "configOf" | "resolve">) {
+  constructor(store: Pick<ShardStore, "configOf" | "resolve" | "links">) {
     this.#store = store;
   }
 
   /** Call it as primary whenever the namespaces or the shard's slots may have changed. */
-  follow({ namespaces }: ControlState, { lo, hi }: SlotRange): void {
+  follow({ namespaces, clusterVersion }: ControlState, { lo, hi }: SlotRange): void {
     this.#linked = linkedIn(namespaces);
+    this.#hasLinkState = clusterVersion >= linkStateSince;
     const share = Math.floor((retainedBytesTotal / slotCount) * (hi - lo + 1));
     this.#retainedBytes = Math.min(retainedBytesMax, Math.max(retainedBytesMin, share));
   }
@@ -83,7 +86,11 @@ export class LinkRecords {
   with(records: readonly DataRecord[], cause?: Cause): readonly DataRecord[] {
     if (this.#linked.size === 0) return records;
     const names = cause === undefined ? this.#namesIn(records) : this.#namesOf(cause, records);
-    return names.length === 0 ? records : [...this.#recordsOf(names), ...records];
+    if (names.length === 0) return records;
+    const all = [...this.#recordsOf(names), ...records];
+    // From this record on, the log remembers whose entries it drops.
+    const isFirst = this.#hasLinkState && this.#store.links.positions === undefined;
+    return isFirst ? [{ kind: "link-positions", positions: [] }, ...all] : all;
   }
 
   /**
@@ -91,14 +98,15 @@ export class LinkRecords {
    * invalidate during the outage. It flushes them if acknowledged deletes may have been lost.
    */
   ofDistrusted(namespaces: readonly NamespaceId[], hasLostWrites: boolean): readonly LinkRecord[] {
-    return this.#recordsOf(namespaces.flatMap((id) => this.#names(id, { soft: !hasLostWrites })));
+    const gap = { soft: !hasLostWrites, tags: this.#hasLinkState ? [gapTag] : [] };
+    return this.#recordsOf(namespaces.flatMap((id) => this.#names(id, gap)));
   }
 
   #namesOf({ request, recreated = [] }: Cause, records: readonly DataRecord[]): LinkedNames[] {
     const id = this.#store.resolve(request.namespace)?.id;
     if (id === undefined || !this.#linked.has(id)) return [];
     // ⚑ link-no-echo
-    if ("local" in request && request.local === true) return [];
+    if ("local" in request && request.local) return [];
     if (request.kind === "fill" && request.isWrite) return this.#names(id, { keys: [request.key] });
     const isFill =
       request.kind === "fill" || (request.kind === "set" && request.loadStamp !== undefined);

@@ -23,6 +23,7 @@ import type {
 } from "../../model/data-request.js";
 import type { Epoch, NamespaceId, Sequence, ShardId, ShardTime, Slot } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
+import type { StoredPosition } from "../../model/links.js";
 import { noSequence } from "../../model/sequence.js";
 import type { Settings } from "../../model/settings.js";
 import type { Member, Shard } from "../../model/shard-map.js";
@@ -300,6 +301,11 @@ export class ShardDriver {
     const isTaken = admitted !== undefined && this.#writes.run(admitted, call);
     this.#waits.serve();
     return isTaken;
+  }
+
+  /** Stores how far the links have delivered. Only while it {@link mayServe}. */
+  logLinkPositions(positions: readonly StoredPosition[], now: Instant): void {
+    this.#append([{ kind: "link-positions", positions }], now);
   }
 
   /** The caller of a step that waits has left. */

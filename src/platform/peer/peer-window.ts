@@ -2,19 +2,20 @@
 // suits a local network, but would limit an intercontinental link to about 0.5 MB/s.
 
 import type { Http2Session } from "node:http2";
-import type { ServerDuplexStream } from "@grpc/grpc-js";
 
 /** Enough for 50 MB a second at round trips of 150 ms. */
 const windowBytes = 8 * 1024 * 1024;
+const opened = new WeakSet<Http2Session>();
 
 /**
  * Opens the window of a call's connection. gRPC has an option for the windows of its clients only,
  * so this looks for the server's session inside the call. Without one, the window stays small.
  */
-export function openWindow<Request, Reply>(call: ServerDuplexStream<Request, Reply>): void {
+export function openWindow(call: object): void {
   const { call: inner } = call as { readonly call?: { readonly stream?: object } };
   const { session } = (inner?.stream ?? {}) as { readonly session?: Http2Session };
-  if (session === undefined || session.destroyed) return;
+  if (session === undefined || session.destroyed || opened.has(session)) return;
+  opened.add(session);
   session.settings({ initialWindowSize: windowBytes });
   session.setLocalWindowSize(windowBytes);
 }

@@ -13,7 +13,9 @@ import { type Key, keyBytes } from "../item-fields.js";
 import { type ClusterSettingsView, clusterSettingsOf } from "../map/cluster-view.js";
 import { nodeStateNumber } from "../map/wire-records.js";
 import {
+  type IncomingLinkView,
   type InvalidationTrace,
+  incomingLinkViewOf,
   invalidationTraceOf,
   type LinkView,
   linkViewOf,
@@ -415,6 +417,28 @@ export class AdminClient {
   async links(options: AdminOptions = {}): Promise<readonly LinkView[]> {
     const { links } = await this.#calls.ask(invalidationServiceDefinition.listLinks, {}, options);
     return links.map(linkViewOf);
+  }
+
+  /** Lists the links from other clusters to this one. */
+  async incomingLinks(options: AdminOptions = {}): Promise<readonly IncomingLinkView[]> {
+    const reply = await this.#calls.ask(invalidationServiceDefinition.listLinks, {}, options);
+    return reply.incoming.map(incomingLinkViewOf);
+  }
+
+  /**
+   * Removes the outgoing and the incoming link of this name. Stop their workers first.
+   * @throws {CacheError} NOT_FOUND if there is neither
+   */
+  async removeLink(name: string, options: AdminOptions = {}): Promise<ChangeView> {
+    return this.#calls.change(admin.removeLink, { name }, options);
+  }
+
+  /**
+   * For the requests of workers.
+   * @internal
+   */
+  get calls(): AdminCalls {
+    return this.#calls;
   }
 
   /** Lists the connected origin workers, sorted by name. */

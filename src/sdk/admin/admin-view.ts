@@ -98,6 +98,8 @@ export type ClusterStatus = VersionView & {
   }[];
   /** The nodes whose disks need attention. */
   readonly disks?: readonly DiskStatus[];
+  /** A description of each late or dead link to or from another cluster. */
+  readonly linkProblems?: readonly string[];
   /** Requests rejected in the last hour that Redis might have accepted, by reason. */
   readonly redisRejections?: Readonly<Record<string, number>>;
   /** The ids of the Raft voters. Older nodes report none. */
@@ -290,6 +292,7 @@ export function clusterStatusOf(reply: cache.v1.GetStatusResponse): ClusterStatu
       ...(damage?.length ? { damage } : {}),
       ...(failures?.length ? { failures } : {}),
     })),
+    linkProblems: reply.linkProblems,
     disks: reply.disks.map(({ node, problem, setAside }) => ({
       node: node ?? "",
       problem: problem ?? "",

@@ -39,14 +39,17 @@ export type ChannelTerms = {
   /** Whether to use the proxy that the environment names. */
   readonly proxy: boolean;
   /** undefined = without TLS. */
-  readonly secure?: Pick<SecureChannels, "credentialsFor"> | undefined;
+  readonly secure?: Pick<SecureChannels, "credentialsFor" | "certificate"> | undefined;
   /** Ends all connections, also those that are still being made. Default: closing the channel. */
   readonly signal?: AbortSignal;
 };
 
+/** Whether a channel's client certificate was replaced. The old one may be revoked next. */
+const rotations = new WeakMap<Client, () => boolean>();
+
 /** Creates a channel that never reconnects by itself. */
 export function channelTo(address: string, { proxy, secure, signal }: ChannelTerms): Client {
-  return new Client(
+  const client = new Client(
     targetOf(address, endingScheme),
     secure?.credentialsFor(address) ?? credentials.createInsecure(),
     {
@@ -56,6 +59,15 @@ export function channelTo(address: string, { proxy, secure, signal }: ChannelTer
       ...(secure === undefined ? {} : sniOf(address)),
     },
   );
+  const certificate = secure?.certificate();
+  if (certificate !== undefined) rotations.set(client, () => secure?.certificate() !== certificate);
+  return client;
+}
+
+/** Closing a channel that is still connecting would fail the calls that wait for it. */
+function isRotated(client: Client): boolean {
+  if (!rotations.get(client)?.()) return false;
+  return client.getChannel().getConnectivityState(false) !== connectivityState.CONNECTING;
 }
 
 /** TLS must not be told an IP address as a host's name. */
@@ -141,6 +153,7 @@ export class ChannelPool {
     const existing = this.#links.get(address);
     if (
       existing !== undefined &&
+      !isRotated(existing.client) &&
       (existing.retryAt === never || this.#parts.now() < existing.retryAt)
     ) {
       return existing.client;

@@ -43,10 +43,13 @@ type Material = {
   readonly chain: readonly X509Certificate[];
 };
 
+const rereadMs = 1000;
+
 /** The credentials of one client. */
 export class SecureChannels {
   readonly #settings: SecuritySettings;
   #read: Material;
+  #readAt = 0;
 
   /** @throws {CacheError} INVALID_ARGUMENT when a file is missing or malformed */
   constructor(settings: SecuritySettings) {
@@ -74,6 +77,13 @@ export class SecureChannels {
     };
   }
 
+  /** The client certificate for a new connection, as of a second ago at most. */
+  certificate(): X509Certificate | undefined {
+    const hasOne = this.#read.chain.length > 0;
+    if (hasOne && performance.now() - this.#readAt >= rereadMs) this.#context();
+    return this.#read.chain[0];
+  }
+
   /** The header with the present token, if there is one. @throws {Error} when its source fails */
   authorization(): string | undefined {
     const { token } = this.#settings;
@@ -84,6 +94,7 @@ export class SecureChannels {
    * The current context. The previous one stays in use while new files are unreadable or invalid.
    */
   #context(): SecureContext {
+    this.#readAt = performance.now();
     try {
       const read = contextOf(this.#settings.tls, this.#read);
       if (isValidNow(read) || !isValidNow(this.#read)) this.#read = read;

@@ -74,6 +74,13 @@ export class InvalidationFeed {
     return { shards: all.filter((one) => this.#follower.isCurrent(one)).length, of: all.length };
   }
 
+  /** Every event from before this time has arrived. */
+  get completeAt(): number {
+    const all = this.positions.all();
+    if (all.length === 0 || this.positions.isAheadOfMap) return Number.NEGATIVE_INFINITY;
+    return Math.min(...all.map(({ freshUntil }) => freshUntil)) - silenceMsMax;
+  }
+
   /** Call it at the start and after every change of the map. */
   settle(): void {
     this.positions.dropMerged();

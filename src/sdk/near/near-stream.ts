@@ -15,7 +15,7 @@ type InvalidationConsumer = Pick<NearTable, "shard" | "apply" | "forgetAll"> & {
 type StreamEvent = Pick<
   cache.v1.ShardNews.Event,
   "namespace" | "key" | "tag" | "lostAfter" | "sequence" | "soft"
->;
+> & { readonly gap?: boolean };
 
 export type StreamNews = Pick<
   cache.v1.ShardNews,
@@ -198,7 +198,12 @@ function newsOf(news: StreamNews): NearNews {
     slots: news.slots ? slotRangeOf(news.slots) : undefined,
     gap: news.gap,
     events: news.events.map((event) => {
-      return { sequence: event.sequence, soft: event.soft, ...eventOf(event) };
+      return {
+        sequence: event.sequence,
+        soft: event.soft,
+        gap: event.gap === true,
+        ...eventOf(event),
+      };
     }),
   };
 }

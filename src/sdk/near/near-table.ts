@@ -21,7 +21,11 @@ export type NearNews = {
   readonly sequence: Sequence;
   readonly slots: SlotRange | undefined;
   readonly gap: boolean;
-  readonly events: readonly (NearEvent & { readonly sequence: number; readonly soft?: boolean })[];
+  readonly events: readonly (NearEvent & {
+    readonly sequence: number;
+    readonly soft?: boolean;
+    readonly gap?: boolean;
+  })[];
 };
 
 /** A read that was sent. Its result is kept unless a change overtakes it. */

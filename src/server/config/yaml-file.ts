@@ -24,8 +24,10 @@ function parsed(path: string): unknown {
     throw new UsageError(`cannot read ${path}: ${(error as Error).message}`);
   }
   try {
+    // The parser does not take a lone CR for a line end.
+    const lines = text.replace(/\r\n?/g, "\n");
     // The parser's warnings quote lines of the file, which may hold passwords.
-    return parse(text, { logLevel: "error" });
+    return parse(lines, { logLevel: "error" });
   } catch (error) {
     // So do its errors, after a colon.
     const [problem = ""] = (error as Error).message.split(/: |:?\n| at line \d/, 1);

@@ -127,7 +127,11 @@ async function link(region: Region, all: readonly Region[], children: ChildProce
     return changed instanceof Unanswered ? changed.why : undefined;
   });
   const targets = all.filter((one) => one !== region).map((one) => [one.name, accessTo(one)]);
-  const config = { state: join(data, "link.json"), targets: Object.fromEntries(targets) };
+  const config = {
+    name: region.name,
+    state: join(data, "link.json"),
+    targets: Object.fromEntries(targets),
+  };
   writeFileSync(file, stringify({ ...accessTo(region), ...config }), { mode: 0o600 });
   const output = openSync(log, "a");
   start(["link", "--config", file], output, children).once("exit", (code) => {

@@ -2,6 +2,7 @@
 
 import type { NodeDriver } from "../../driver/node.js";
 import type { FlushStats } from "../../driver/shard/shard-flushes.js";
+import type { LinkHealth } from "../../model/links.js";
 import {
   type NamespaceCounts,
   type NamespaceStats,
@@ -13,7 +14,6 @@ import { Slices } from "../../platform/slices.js";
 import { countedBy } from "../../service/admin/namespace-statistics.js";
 import { regionCountsOf } from "../../service/admin/region-statistics.js";
 import type { CacheService } from "../../service/cache-service.js";
-import type { LinkProgress } from "../../service/link/link-progress.js";
 import type { Flushes } from "../../service/origin/flushes.js";
 
 /** The metric's label for each cause of evictions. */
@@ -111,11 +111,13 @@ export function measureFlushes(flushes: Flushes, metrics: PrometheusMetrics): vo
 }
 
 /** Nodes report the lag, so that it keeps growing when the worker is down. */
-export function measureLinks(links: LinkProgress, metrics: PrometheusMetrics): void {
-  const rows = links
-    .local()
-    .map(({ name, lagMs }) => ({ labels: { link: name }, value: lagMs / 1000 }));
-  metrics.show({ name: "holdfast_link_lag_seconds", kind: "gauge" }, rows);
+export function measureLinks(links: readonly LinkHealth[], metrics: PrometheusMetrics): void {
+  const rows = (isIncoming: boolean) =>
+    links
+      .filter((link) => link.isIncoming === isIncoming)
+      .map(({ name, lagMs }) => ({ labels: { link: name }, value: lagMs / 1000 }));
+  metrics.show({ name: "holdfast_link_lag_seconds", kind: "gauge" }, rows(false));
+  metrics.show({ name: "holdfast_link_incoming_lag_seconds", kind: "gauge" }, rows(true));
 }
 
 const flushGauges: Readonly<Record<string, (stats: FlushStats) => number>> = {

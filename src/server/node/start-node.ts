@@ -23,6 +23,7 @@ import { NodeDriver } from "../../driver/node.js";
 import type { NodeOptions } from "../../driver/node-options.js";
 import type { cache as messages } from "../../gen/messages.js";
 import { spokenVersions } from "../../model/cluster-version.js";
+import type { LinkHealth } from "../../model/links.js";
 import { settingsForLease } from "../../model/settings.js";
 import { busyShare } from "../../platform/busy-share.js";
 import { openCheckpoints } from "../../platform/checkpoint-file.js";
@@ -44,7 +45,6 @@ import { createBatchProgram } from "../../redis/batch-program.js";
 import type { DelayMeter } from "../../service/admin/delay-meter.js";
 import { ShardExports } from "../../service/admin/shard-exports.js";
 import type { CacheService } from "../../service/cache-service.js";
-import type { LinkProgress } from "../../service/link/link-progress.js";
 import { createNodeServices, type NodeServices } from "../../service/node-services.js";
 import type { Flushes } from "../../service/origin/flushes.js";
 import type { RequestMeter } from "../../service/traffic/request-meter.js";
@@ -169,7 +169,7 @@ async function compose(
   const items = { ...data, inspector };
   const shown = consoleOf({ node, backend, meter, guard, items, redis, isSecure: !!tls });
   const counted = { transport, metrics, meter, syncs, byNamespace: config.namespaceMetrics };
-  const { links } = services.data.invalidations.subscriptions;
+  const links = services.linkHealth;
   const measured = { cache, flushes: origins.flushes, links, admin: backend.admin, ...counted };
   const commands = restApiOf(node, grpc, { redis, guard, bounds });
   const http = httpServer(node, { ...measured, guard, console: shown, commands, startUp });
@@ -285,7 +285,7 @@ function httpServer(
     readonly commands: RestApi;
     readonly byNamespace: boolean;
     readonly flushes: Flushes;
-    readonly links: LinkProgress;
+    readonly links: () => readonly LinkHealth[];
     readonly syncs: Latencies;
     readonly meter: RequestMeter;
     readonly console: Console;
@@ -313,7 +313,7 @@ function httpServer(
     metrics: async (seen) => {
       await measureNode(node, { cache, metrics, byNamespace });
       measureFlushes(flushes, metrics);
-      measureLinks(links, metrics);
+      measureLinks(links(), metrics);
       transport.measure();
       cluster.measure(metrics);
       requests.measure(metrics);

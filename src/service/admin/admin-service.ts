@@ -13,6 +13,7 @@ import type { ControlPlaneWish } from "../../driver/raft/voter-changes.js";
 import { CacheError } from "../../model/cache-error.js";
 import { needsVersion } from "../../model/cluster-version.js";
 import { isNodeId, type NodeId, type ShardId } from "../../model/ids.js";
+import type { LinkHealth } from "../../model/links.js";
 import {
   type NamespaceConfig,
   newNamespaceConfigAt,
@@ -80,6 +81,7 @@ export type StatusReport = {
 export type AdminServiceOptions = {
   readonly node: NodeDriver;
   readonly pid: number;
+  readonly links?: () => readonly LinkHealth[];
   /** Tells whether a namespace has any key. Absent = whoever changes `one_slot` knows that. */
   readonly hasKeys?: (
     namespace: string,
@@ -97,12 +99,14 @@ export class AdminService {
   readonly #node: NodeDriver;
   readonly #pid: number;
   readonly #hasKeys: AdminServiceOptions["hasKeys"];
+  readonly #links: AdminServiceOptions["links"];
   readonly #waiters = new Waiters();
   readonly #reader: ControlReader;
 
   constructor(options: AdminServiceOptions) {
     this.#node = options.node;
     this.#hasKeys = options.hasKeys;
+    this.#links = options.links;
     this.#pid = options.pid;
     this.#node.calls.serve("status", ({ payload, reply }) => {
       reply((payload.length === 0 ? nodeReport : fullNodeReport).encode(this.ownReport()));
@@ -131,6 +135,7 @@ export class AdminService {
       leader,
       bytesUsed,
       delays: this.delays.report(),
+      links: this.#links?.(),
       serving: this.#node.servingShards(),
     };
   }

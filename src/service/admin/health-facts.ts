@@ -6,6 +6,7 @@ import { recoveringNamespaces } from "../../control/state/recovery-source.js";
 import { holdsItems } from "../../control/state/registry.js";
 import type { HealthFacts } from "../../model/cluster-health.js";
 import type { NodeId, ShardId } from "../../model/ids.js";
+import { linkProblems } from "../../model/links.js";
 import { leftOutOf } from "../../model/settings.js";
 import type { Member } from "../../model/shard-map.js";
 import type { NodeReport } from "./node-report.js";
@@ -70,6 +71,9 @@ export function healthFacts(sources: HealthSources): HealthFacts {
         setAside: disk?.setAside ?? [],
       }))
       .filter(({ problem, setAside }) => problem !== "" || setAside.length > 0),
+    linkProblems: linkProblems(
+      [...(asked?.reports.values() ?? [])].flatMap(({ links }) => links ?? []),
+    ),
     members: members.map(({ id }) => id),
     silent: members.filter(({ id }) => !answers(id)).map(({ id }) => id),
     locations: members,

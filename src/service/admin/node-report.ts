@@ -14,6 +14,7 @@ import {
   word,
 } from "../../base/shape.js";
 import { nodeNameOrNone, type ShardId } from "../../model/ids.js";
+import { linkHealth } from "../../model/links.js";
 import type { Role } from "../../raft/ready.js";
 
 /** The cluster version from which on a request with a payload gets the newer fields. */
@@ -41,6 +42,7 @@ const report = struct({
   serving: list(counter<ShardId>()),
   delays: lackable(since(fullReportsSince, optional(delays), undefined), undefined),
   disk: lackable(since(fullReportsSince, optional(disk), undefined), undefined),
+  links: lackable(since(fullReportsSince, optional(list(linkHealth)), undefined), undefined),
 });
 export type NodeReport = ValueOf<typeof report>;
 

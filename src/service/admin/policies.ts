@@ -4,6 +4,7 @@
 
 import type { Instant } from "../../base/time.js";
 import { type ApplyPolicy, firstVersionOf } from "../../control/commands/command.js";
+import { linksAfterPolicy } from "../../control/commands/links.js";
 import { differingSettings, endangeredBy } from "../../control/commands/policy.js";
 import type { ControlState } from "../../control/state/control-state.js";
 import { policyChanges, policyOf } from "../../control/state/policy-view.js";
@@ -23,7 +24,7 @@ import {
 } from "./admin-service.js";
 import type { ChangesEverywhere } from "./changes-everywhere.js";
 import type { ClusterAdmin } from "./cluster-admin.js";
-import { keepAccess, keepRiskySettings } from "./policy-safeguards.js";
+import { keepAccess, keepRiskySettings, ownershipWarnings } from "./policy-safeguards.js";
 
 export type PolicyRequest = {
   readonly policy: Policy;
@@ -162,7 +163,12 @@ function planOf(request: PolicyRequest, state: ControlState): Plan | CacheError 
   // A kept setting may conflict with one that the policy changes.
   if (problems.length > 0) return invalid([...problems, ...warnings]);
   const pruning = { prunesNamespaces, prunesUsers, discards: [] };
-  const declared: ApplyPolicy = { kind: "apply-policy", ...parsed, ...pruning };
+  const wanted = {
+    ...parsed.settings,
+    links: linksAfterPolicy(state.settings, parsed.settings.links),
+  };
+  warnings.push(...ownershipWarnings(parsed, state));
+  const declared: ApplyPolicy = { kind: "apply-policy", ...parsed, settings: wanted, ...pruning };
   const discards = endangeredBy(declared, state.namespaces).map(({ id }) => id);
   const command = { ...declared, discards };
   const after = rehearsed(state, command);
@@ -177,7 +183,7 @@ function planOf(request: PolicyRequest, state: ControlState): Plan | CacheError 
       checkNamespaceConfig(config).map((problem) => `namespaces.${name}.${problem}`),
     );
   if (conflicts.length > 0) return invalid(conflicts);
-  const settings = differingSettings(parsed.settings, state.settings);
+  const settings = differingSettings(wanted, state.settings);
   return { command, settings, warnings, changes: policyChanges(state, after.state) };
 }
 

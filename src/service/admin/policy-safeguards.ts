@@ -1,6 +1,8 @@
 // Completes a policy before it is applied, so that omitting something from the file neither loses
 // data nor locks the administrators out.
 
+import type { ApplyPolicy } from "../../control/commands/command.js";
+import { overridingValues, withOverridesUnder } from "../../control/commands/overrides.js";
 import { isIrreplaceable, isUnevictable } from "../../control/commands/policy.js";
 import type { ControlState } from "../../control/state/control-state.js";
 import {
@@ -11,6 +13,7 @@ import {
 } from "../../model/namespace-config.js";
 import { canonicalName, configFromApi, configTexts } from "../../model/namespace-schema.js";
 import type { PolicyNamespace, PolicyUser, SettingTexts } from "../../model/policy.js";
+import { linksOf } from "../../model/settings.js";
 import { adminName, type Users } from "../../model/user.js";
 
 export type Safeguarded<T> = {
@@ -39,18 +42,46 @@ export function keepRiskySettings(
     const given = givenSettings(settings);
     // The policy moves its database to another namespace.
     if (databases.has(texts["redis_db"] ?? "")) given.add("redis_db");
-    for (const field of riskySettings(name, present)) {
+    const linking = present.link === "none" || given.has("link") ? [] : ["link", "ttl_max"];
+    for (const field of [...riskySettings(name, present), ...linking]) {
       const text = texts[field] ?? "";
       if (given.has(field) || text === defaults[field]) continue;
       completed[field] = text;
+      const lost = linking.includes(field) ? "invalidations" : "data";
       warnings.push(
-        `namespaces.${name}: keeping ${field}=${text}, since resetting it could lose data; ` +
+        `namespaces.${name}: keeping ${field}=${text}, since resetting it could lose ${lost}; ` +
           "set it in the policy, or use --force",
       );
     }
     return { name, settings: completed };
   });
   return { entries, warnings };
+}
+
+/** Names what differs from the policy and stays, because a worker or an application chose it. */
+export function ownershipWarnings(
+  policy: Pick<ApplyPolicy, "settings" | "namespaces">,
+  { settings, namespaces }: ControlState,
+): string[] {
+  const listed = linksOf({ links: policy.settings.links ?? settings.links });
+  const unlisted = linksOf(settings).filter((name) => !listed.includes(name));
+  const removed = settings.removedLinks.filter((name) => listed.includes(name));
+  const overridden = policy.namespaces.flatMap(({ name, config }) => {
+    const present = namespaces.get(name);
+    if (present?.overridden === undefined) return [];
+    const kept = { ...config, ...overridingValues(withOverridesUnder(present, config)) };
+    const declared = configTexts(config);
+    return Object.entries(configTexts(kept))
+      .filter(([field, text]) => text !== declared[field])
+      .map(([field, text]) => `namespaces.${name}: keeping ${field}=${text} from CONFIG SET`);
+  });
+  return [
+    ...unlisted.map(
+      (name) => `cluster.links: keeping ${name}; \`cachectl link remove\` ends a link`,
+    ),
+    ...removed.map((name) => `cluster.links: not adding ${name}, since it was removed explicitly`),
+    ...overridden,
+  ];
 }
 
 /** The settings that a namespace names, or determines through another one. */

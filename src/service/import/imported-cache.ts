@@ -112,7 +112,9 @@ export class ImportedCache implements ClientCache {
 export function importedInvalidations(service: Invalidations, gate: ImportGate): Invalidations {
   const invalidate: Invalidations["invalidate"] = (invalidation, respond) => {
     const { namespace, keys, tags, deadline } = invalidation;
-    if (gate.phaseOf(namespace) === undefined) return service.invalidate(invalidation, respond);
+    // A link's gap must not flush the old server, which has unevictable items too.
+    const isOwn = gate.phaseOf(namespace) === undefined || invalidation.local === "gap";
+    if (isOwn) return service.invalidate(invalidation, respond);
     const isRelayed = gate.relays(namespace);
     const ended = gate.beginWrite(namespace);
     service.invalidate(invalidation, (result) => {

@@ -46,7 +46,7 @@ const servedShare = 0.9;
 const sentParts = struct({
   namespace: text(),
   tags: list(text()),
-  /** Bit 0 = soft. Bit 1 = local, which is set only from cluster version 4. */
+  /** Bit 0 = soft. Bit 1 = local, from cluster version 4. Bit 2 = gap, from version 5. */
   flags: bits8,
   wait: word(["PRIMARY", "IN_SYNC"]),
   parts: list(struct({ epoch: counter<Epoch>(), slots: slotRange })),
@@ -63,13 +63,20 @@ export const invalidateQuestion = message(
         local,
       } = parts[0]?.request ?? {};
       const own = parts.map(({ epoch, request }) => ({ epoch, slots: request.slots }));
-      return { namespace, tags, flags: (soft ? 1 : 0) | (local ? 2 : 0), wait, parts: own };
+      return {
+        namespace,
+        tags,
+        flags: (soft ? 1 : 0) | (local ? 2 : 0) | (local === "gap" ? 4 : 0),
+        wait,
+        parts: own,
+      };
     },
     from({ parts, flags, namespace, tags, wait }) {
       const soft = (flags & 1) !== 0;
+      const local = flags & 4 ? "gap" : true;
       return parts.map(({ epoch, slots }) => {
         const request = { kind: "invalidate", namespace, slots, tags, wait, soft } as const;
-        return { epoch, request: flags & 2 ? { local: true, ...request } : request };
+        return { epoch, request: flags & 2 ? { local, ...request } : request };
       });
     },
   }),

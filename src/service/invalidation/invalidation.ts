@@ -12,6 +12,7 @@ import type {
 } from "../../model/data-request.js";
 import { type ShardId, slot } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
+import { linkStateSince } from "../../model/links.js";
 import type { SlotRange } from "../../model/shard-map.js";
 import { slotOf } from "../../model/slot.js";
 import type { TraceContext } from "../../model/trace-context.js";
@@ -39,7 +40,7 @@ export type Invalidation = {
    */
   readonly wait: "PRIMARY" | "IN_SYNC" | "REGION" | "ALL";
   /** Whether it is withheld from linked clusters, and does not wait for them. */
-  readonly local?: boolean;
+  readonly local?: InvalidateShardRequest["local"];
   /** The caller's region, if it has said so. Default: that of this node. */
   readonly region?: string;
   readonly deadline: Instant;
@@ -216,7 +217,7 @@ export class InvalidationService {
     const what = {
       namespace,
       isKeysOnly,
-      isLocal: invalidation.local === true,
+      isLocal: Boolean(invalidation.local),
       began,
       parts: reached,
       region,
@@ -240,8 +241,10 @@ export class InvalidationService {
   }
 
   /** Earlier cluster versions have no links, and cannot encode the field. */
-  #scope({ local }: Invalidation): { readonly local?: true } {
-    return local && this.#node.state.clusterVersion >= 4 ? { local } : {};
+  #scope({ local }: Invalidation): Pick<Invalidation, "local"> {
+    const { clusterVersion } = this.#node.state;
+    if (!local || clusterVersion < 4) return {};
+    return { local: clusterVersion >= linkStateSince ? local : true };
   }
 
   #shardParts(invalidation: Invalidation): InvalidateShardRequest[] {

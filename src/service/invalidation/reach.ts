@@ -65,7 +65,7 @@ export class ReachObserver {
 
   /** Whether {@link observe} might report a near cache, a link or a fenced node. */
   concernsOthers({ namespace, local = false }: InvalidateShardRequest, now: Instant): boolean {
-    const scope = { namespace, isKeysOnly: false, isLocal: local, region: undefined };
+    const scope = { namespace, isKeysOnly: false, isLocal: local !== false, region: undefined };
     return (
       this.#subscriptions.audience(now, scope).length > 0 ||
       awaitedLinks(this.#node, scope).length > 0 ||

@@ -24,6 +24,8 @@ type Named = {
   readonly sequence: Sequence;
   /** Only for links: whether the items become stale instead of being removed. */
   readonly soft?: boolean;
+  /** Only for links: whether it replaces unknown invalidations. */
+  readonly gap?: boolean;
 };
 
 /** The news of one shard. Immutable, since subscribers at the same position share it. */

@@ -8,7 +8,7 @@ import type { Epoch, Sequence, ShardId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import { isReplaced } from "../../model/shard-map.js";
 import type { DataNode } from "../data-node.js";
-import { linkNews } from "../link/link-news.js";
+import { type LinkReader, linkNews } from "../link/link-news.js";
 import type { InvalidationScope } from "./reach-message.js";
 import type { NamespaceFilter, ShardNews, ShardReader } from "./shard-news.js";
 
@@ -35,7 +35,7 @@ export type Subscriber = {
   /** Whether it acts only on tag and namespace events. */
   readonly ignoresKeys?: boolean;
   /** The link that it delivers for. It then reads the link log, and confirms by its reports. */
-  readonly link?: string | undefined;
+  readonly link?: LinkReader | undefined;
   /** Sends news. False = send no more until {@link Subscription.drained}. */
   tell(telling: Telling): boolean;
 };
@@ -261,7 +261,8 @@ export class Subscription {
     if (driver === undefined || !driver.mayServe()) {
       return follower.driver === undefined ? undefined : this.#end(follower);
     }
-    if (this.#subscriber.link !== undefined) return this.#nextLinked(follower, driver);
+    const { link } = this.#subscriber;
+    if (link !== undefined) return this.#nextLinked(link, follower, driver);
     const { replica } = driver;
     if (follower.driver !== driver || follower.epoch !== replica.epoch()) {
       return this.#begin(follower, driver);
@@ -278,10 +279,12 @@ export class Subscription {
     return undefined;
   }
 
-  #nextLinked(follower: Follower, driver: ShardDriver): ShardNews | undefined {
+  #nextLinked(link: LinkReader, follower: Follower, driver: ShardDriver): ShardNews | undefined {
     const epoch = driver.replica.epoch();
     const isFirst = follower.driver !== driver || follower.epoch !== epoch;
-    const { sequence, events, gap } = linkNews(driver, follower, this.#node.state);
+    const news = linkNews(driver, link, follower, this.#node.state);
+    if (news === undefined) return follower.driver && this.#end(follower);
+    const { sequence, events, gap } = news;
     follower.driver = driver;
     follower.epoch = epoch;
     follower.sequence = sequence;

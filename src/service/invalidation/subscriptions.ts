@@ -56,6 +56,11 @@ export class Subscriptions {
       const text = `too many invalidation subscriptions (limit: ${limits.subscriptionsMax})`;
       throw new CacheError("OVERLOADED", text);
     }
+    const { link } = subscriber;
+    // Its positions could be valid here by coincidence.
+    if (link?.clusterId && link.clusterId !== this.#node.state.clusterId) {
+      throw new CacheError("CONFLICT", "the link worker follows another cluster");
+    }
     const namespaces = this.#sharedFilter(subscriber.namespaces);
     const subscription = new Subscription(this.#node, subscriber, namespaces);
     this.#open.add(subscription);
@@ -70,10 +75,11 @@ export class Subscriptions {
       reached: (mark) => subscription.reached(mark),
       drained: () => subscription.drained(),
       report: (report) => {
-        if (subscriber.link !== undefined) this.links.report(subscriber.link, report);
+        if (link !== undefined) this.links.report(link, report);
       },
       close: () => {
         if (!this.#open.delete(subscription)) return;
+        if (link !== undefined) this.links.leave(link);
         this.#noteDeparted(subscription);
         if (this.#open.size === 0) this.#readers.clear();
       },

@@ -1,15 +1,17 @@
 // Tracks the progress that `holdfast link` workers report: how far invalidations have reached each
-// remote cluster, for callers that wait for them, and the lag, for status and metrics. Nothing here
-// is replicated, since workers repeat their reports.
+// remote cluster, for callers that wait for them, and the lag, for status and metrics. Positions
+// are also stored in the shards, for the next worker. A link may have several workers.
 
 import { counter, flag, list, message, struct, text, type ValueOf } from "../../base/shape.js";
-import type { Instant } from "../../base/time.js";
+import { after, type Instant, longAgo } from "../../base/time.js";
 import type { ShardDriver } from "../../driver/shard/shard-driver.js";
 import type { Sequence, ShardId } from "../../model/ids.js";
+import { advanced, linkStateSince, positionIn, type StoredPosition } from "../../model/links.js";
 import { linksOf } from "../../model/settings.js";
+import type { LinkLogView } from "../../model/shard-store.js";
 import { askNodes } from "../admin/ask-nodes.js";
 import type { DataNode } from "../data-node.js";
-import { isInHistory, type LinkPosition } from "./link-news.js";
+import { isInHistory, type LinkPosition, type LinkReader } from "./link-news.js";
 
 export type LinkReport = {
   /** The target has confirmed every invalidation up to these positions. */
@@ -33,19 +35,27 @@ const linkStatus = struct({
 export type LinkStatus = ValueOf<typeof linkStatus>;
 const statusMessage = message(list(linkStatus));
 
-type Link = {
-  readonly delivered: Map<ShardId, LinkPosition & Pick<LinkReport, "rejected">>;
-  report: LinkReport | undefined;
-  /** The time of the last report, or when this node began to expect one. */
-  heardAt: Instant;
+type Heard = {
+  readonly report: LinkReport | undefined;
+  /** The time of the report, or when this node began to expect one. */
+  readonly heardAt: Instant;
 };
+
+type Worker = Heard & {
+  readonly delivered: Map<ShardId, LinkPosition & Pick<LinkReport, "rejected">>;
+};
+
+type Link = { readonly workers: Map<LinkReader, Worker>; last: Heard };
 
 /** Workers report five times a second. After this long, one counts as absent. */
 const silenceMsMax = 2000;
+/** A replacement repeats what was delivered in about this time before its predecessor ended. */
+const storeMs = 150;
 
 export class LinkProgress {
   readonly #node: DataNode;
   readonly #links = new Map<string, Link>();
+  #storeAt: Instant = longAgo;
   #onReport = (): void => undefined;
 
   constructor(node: DataNode) {
@@ -60,40 +70,82 @@ export class LinkProgress {
   }
 
   /** Reports for links that the cluster's settings do not list are ignored. */
-  report(name: string, report: LinkReport): void {
-    if (!this.#links.has(name)) this.#follow();
-    const link = this.#links.get(name);
+  report(reader: LinkReader, report: LinkReport): void {
+    if (!this.#links.has(reader.name)) this.#follow();
+    const link = this.#links.get(reader.name);
     if (link === undefined) return;
-    link.report = report;
-    link.heardAt = this.#node.clock.now();
-    const { delivered, rejected } = report;
-    for (const position of delivered) link.delivered.set(position.shard, { rejected, ...position });
+    const heardAt = this.#node.clock.now();
+    const delivered: Worker["delivered"] = link.workers.get(reader)?.delivered ?? new Map();
+    const { rejected } = report;
+    for (const position of report.delivered)
+      delivered.set(position.shard, { rejected, ...position });
+    link.last = { report, heardAt };
+    link.workers.set(reader, { report, heardAt, delivered });
+    if (heardAt >= this.#storeAt) this.#store();
     this.#onReport();
+  }
+
+  /** A worker's stream has ended. */
+  leave(reader: LinkReader): void {
+    this.#store();
+    this.#links.get(reader.name)?.workers.delete(reader);
   }
 
   /** Whether the link's target has confirmed a namespace's invalidations up to a sequence. */
   hasDelivered(name: string, namespace: string, driver: ShardDriver, sequence: Sequence): boolean {
-    const position = this.#links.get(name)?.delivered.get(driver.shard);
+    for (const { delivered } of this.#links.get(name)?.workers.values() ?? []) {
+      const position = delivered.get(driver.shard);
+      if (position === undefined) continue;
+      // ⚑ link-rejected-is-missing
+      if (position.rejected.includes(namespace)) continue;
+      if (position.sequence >= sequence && isInHistory(driver, position)) return true;
+    }
     // ⚑ link-absent-is-missing
-    if (position === undefined) return false;
-    // ⚑ link-rejected-is-missing
-    if (position.rejected.includes(namespace)) return false;
-    return position.sequence >= sequence && isInHistory(driver, position);
+    return false;
   }
 
-  /** The links as this node sees them. Workers connect only to nodes with primaries. */
+  /** Each link by its best worker. Workers connect only to nodes with primaries. */
   local(): LinkStatus[] {
     this.#follow();
-    const now = this.#node.clock.now();
-    return [...this.#links].map(([name, { report, heardAt }]) => {
-      const silentMs = Math.ceil(now - heardAt);
-      const isConnected = report !== undefined && silentMs < silenceMsMax;
-      const lagMs = (report?.lagMs ?? 0) + (isConnected ? 0 : silentMs);
-      const error = isConnected
-        ? report.error
-        : `no link worker is connected to ${this.#node.self}`;
-      return { name, isConnected, lagMs, pending: report?.pending ?? 0, error };
+    return [...this.#links].map(([name, { workers, last }]) => {
+      const all = Array.from(workers.values(), (worker) => this.#statusOf(name, worker));
+      return all.sort(worstFirst).at(-1) ?? this.#statusOf(name, last);
     });
+  }
+
+  #statusOf(name: string, { report, heardAt }: Heard): LinkStatus {
+    const { clock, self } = this.#node;
+    const silentMs = Math.ceil(clock.now() - heardAt);
+    const isConnected = report !== undefined && silentMs < silenceMsMax;
+    const lagMs = (report?.lagMs ?? 0) + (isConnected ? 0 : silentMs);
+    const error = isConnected ? report.error : `no link worker is connected to ${self}`;
+    return { name, isConnected, lagMs, pending: report?.pending ?? 0, error };
+  }
+
+  #store(): void {
+    const node = this.#node;
+    const now = node.clock.now();
+    this.#storeAt = after(now, storeMs);
+    if (node.state.clusterVersion < linkStateSince) return;
+    const names = linksOf(node.state.settings);
+    for (const { id } of node.map().shards) {
+      const driver = node.shard(id);
+      if (!driver?.replica.isPrimary()) continue;
+      const positions = names.flatMap((name) => this.#positionOf(name, driver) ?? []);
+      const isDue = positions.some((position) => isNews(position, driver.store.links));
+      // ⚑ link-stores-positions
+      if (isDue && driver.mayServe()) driver.logLinkPositions(positions, now);
+    }
+  }
+
+  #positionOf(link: string, driver: ShardDriver): StoredPosition | undefined {
+    let position = driver.store.links.positions?.find((one) => one.link === link);
+    for (const [{ clusterId }, { delivered }] of this.#links.get(link)?.workers ?? []) {
+      const reported = delivered.get(driver.shard);
+      if (clusterId === "" || reported === undefined || !isInHistory(driver, reported)) continue;
+      position = advanced(position, { link, ...reported });
+    }
+    return position;
   }
 
   /** The worst state of each link at any primary. */
@@ -119,14 +171,26 @@ export class LinkProgress {
     for (const name of this.#links.keys()) if (!names.includes(name)) this.#links.delete(name);
     for (const name of names) {
       if (this.#links.has(name)) continue;
-      this.#links.set(name, { delivered: new Map(), report: undefined, heardAt: clock.now() });
+      this.#links.set(name, {
+        workers: new Map(),
+        last: { report: undefined, heardAt: clock.now() },
+      });
     }
   }
 }
 
+/** Whether a position has passed an entry. Its own record must not make the next one due. */
+function isNews(position: StoredPosition, { positions, newest }: LinkLogView): boolean {
+  const stored = positions?.find(({ link }) => link === position.link);
+  if (stored === undefined || stored.sequence < Math.min(newest, position.sequence)) return true;
+  return stored.held.some(({ namespace, sequence }) => positionIn(position, namespace) > sequence);
+}
+
+function worstFirst(a: LinkStatus, b: LinkStatus): number {
+  return Number(a.isConnected) - Number(b.isConnected) || b.lagMs - a.lagMs;
+}
+
 function worstOf(name: string, all: readonly LinkStatus[]): LinkStatus {
-  const [worst] = all
-    .filter((one) => one.name === name)
-    .sort((a, b) => Number(a.isConnected) - Number(b.isConnected) || b.lagMs - a.lagMs);
+  const [worst] = all.filter((one) => one.name === name).sort(worstFirst);
   return worst ?? { name, isConnected: false, lagMs: 0, pending: 0, error: "no primary responded" };
 }

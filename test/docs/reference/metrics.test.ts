@@ -23,7 +23,12 @@ const labelled: Readonly<Record<string, readonly string[]>> = {
   "lane peer": ["peer_sent_bytes_total", "peer_sent_frames_total"],
   "lane peer reason": ["peer_dropped_messages_total"],
   region: ["copy_reads_total", "copy_staleness_seconds", "region_sent_bytes_total"],
-  link: ["link_delivered_total", "link_gaps_total", "link_lag_seconds"],
+  link: [
+    "link_delivered_total",
+    "link_gaps_total",
+    "link_incoming_lag_seconds",
+    "link_lag_seconds",
+  ],
   kind: ["cluster_events_total", "delay_seconds", "replication_events_total"],
   reason: ["logins_refused_total", "redis_rejections_total", "replication_dropped_total"],
   result: ["flushes_total"],

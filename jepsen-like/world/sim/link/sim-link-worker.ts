@@ -1,6 +1,7 @@
 // A simulated `holdfast link`: the production code that forwards invalidations between clusters, on
 // simulated I/O, with a state file that survives restarts.
 
+import type { Heartbeat, HeartbeatReply } from "../../../../src/changes/link/heartbeats.js";
 import type { Names } from "../../../../src/changes/link/name-set.js";
 import { Link, type LinkPorts, type SavedLink } from "../../../../src/link/link.js";
 import { CacheError } from "../../../../src/model/cache-error.js";
@@ -9,6 +10,7 @@ import { NodeHealth } from "../../../../src/sdk/call/node-health.js";
 import { Router } from "../../../../src/sdk/map/router.js";
 import { nearTickMs } from "../../../../src/sdk/near/near-cache.js";
 import { nearLink } from "../near-link.js";
+import type { Question } from "../sim-listener.js";
 import { learnMap } from "../sim-near.js";
 import type { LinkedRegion, LinkedWorld } from "./linked-world.js";
 
@@ -25,16 +27,20 @@ export class SimLinkWorker {
   #process: Process | undefined;
   /** The state file. */
   saved = new Map<string, SavedLink>();
-  /** Gaps after a saved position. */
   gaps = 0;
   requests = 0;
   /** Whether the targets reject its invalidations. */
   isRejected = false;
+  /** Whether its invalidations are lost, although its heartbeats arrive. */
+  isStalled = false;
+  /** The source's name in the targets. */
+  name: string;
 
   constructor(world: LinkedWorld, region: LinkedRegion, bytesMax: number | undefined) {
     this.#world = world;
     this.#region = region;
     this.#bytesMax = bytesMax;
+    this.name = region.name;
   }
 
   /** The regions that it delivers to, by the names of the links. */
@@ -79,6 +85,12 @@ export class SimLinkWorker {
     if (how === "graceful") this.#save(process);
   }
 
+  /** Kills the worker, and loses its state file. */
+  destroy(): void {
+    this.stop("killed");
+    this.saved.clear();
+  }
+
   #save({ links }: Process): void {
     for (const link of links) this.saved.set(link.name, link.saved());
   }
@@ -95,10 +107,18 @@ export class SimLinkWorker {
     const { scheduler } = this.#world;
     this.#world.ask(this.#region, { kind: "map" }, nearTickMs, (attempt) => {
       if (attempt.kind !== "map" || attempt.map.shards.length === 0 || !process.isAlive) return;
-      learnMap(process.router, attempt.map, scheduler.now);
+      const { clusterId } = this.#region.cluster.control.newest;
+      learnMap(process.router, attempt.map, scheduler.now, clusterId);
       for (const [name, target] of process.links.length === 0 ? this.targets : []) {
         const lane = { replicas: target.replicas.length, isSelf: name === selfLink };
-        const options = { name, saved: this.saved.get(name), bytesMax: this.#bytesMax, ...lane };
+        const source = { name: this.name, address: this.#region.name, replaces: "" };
+        const options = {
+          name,
+          source,
+          saved: this.saved.get(name),
+          bytesMax: this.#bytesMax,
+          ...lane,
+        };
         process.links.push(new Link(options, this.#ports(process, target)));
       }
       for (const link of process.links) link.settle();
@@ -128,6 +148,9 @@ export class SimLinkWorker {
         this.requests++;
         call<Error | undefined>(target, (reply) => this.#deliver(target, names, reply), done);
       },
+      heartbeat: (beat, done) => {
+        call<HeartbeatReply | Error>(target, (reply) => this.#beat(target, beat, reply), done);
+      },
       position: (done) => call(world.home, (reply) => reply(BigInt(database.position)), done),
       replayed: (replica, done) => {
         call(target, (reply) => reply(BigInt(target.replicas[replica]?.replayed ?? 0)), done);
@@ -136,21 +159,40 @@ export class SimLinkWorker {
         const event = scheduler.after(ms + 0.1, work);
         return () => scheduler.cancel(event);
       },
-      onGap: (_shard, isFirstStart) => {
-        if (!isFirstStart || this.saved.size > 0) this.gaps++;
-      },
+      onGap: () => void this.gaps++,
     };
+  }
+
+  #beat(target: LinkedRegion, beat: Heartbeat, reply: (end: HeartbeatReply | Error) => void): void {
+    let result: HeartbeatReply | Error = new Error("the target did not respond");
+    const ask: Extract<Question, { kind: "admin" }>["ask"] = (node, deadline, respond) => {
+      const sender = { by: undefined, writable: undefined, deadline };
+      node.services.incomingLinks.heartbeat(beat, sender, (answer) => {
+        result = answer;
+        respond({ kind: "lost" });
+      });
+    };
+    this.#world.ask(target, { kind: "admin", ask }, requestMs, () => reply(result));
   }
 
   #deliver(target: LinkedRegion, sent: Names, reply: (error: Error | undefined) => void): void {
     const { namespace, kind, names, soft } = sent;
+    if (this.isStalled) return;
     if (this.isRejected) {
       reply(new CacheError("PERMISSION_DENIED", `no role on ${namespace}`));
       return;
     }
     const keys = kind === "keys" ? names.map((name) => Buffer.from(name, "latin1")) : [];
     const tags = kind === "tags" ? names : [];
-    const what = { namespace, keys, tags, wholeNamespace: kind === "whole", soft, local: true };
+    const local = kind === "gap" ? kind : true;
+    const what = {
+      namespace,
+      keys,
+      tags,
+      wholeNamespace: names.length === 0,
+      soft,
+      local,
+    } as const;
     this.#world.invalidate(target, { ...what, wait: "IN_SYNC" }, (isComplete) => {
       reply(isComplete ? undefined : new Error("the target did not confirm"));
     });

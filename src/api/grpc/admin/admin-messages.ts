@@ -51,6 +51,7 @@ export function statusMessage(
     copies,
     delays = [],
     disks = [],
+    linkProblems = [],
   } = healthFacts({ ...status, asked: status });
   return {
     clusterId: state.clusterId ?? "",
@@ -76,6 +77,7 @@ export function statusMessage(
     voters: [...voters],
     silentVoters: [...silentVoters],
     disks: disks.map((disk) => ({ ...disk, setAside: [...disk.setAside] })),
+    linkProblems: [...linkProblems],
     recovering: recoveringNamespaces(state),
     copies: copies ?? null,
   };

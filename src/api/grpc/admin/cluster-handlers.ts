@@ -3,15 +3,18 @@
 import type { UntypedServiceImplementation } from "@grpc/grpc-js";
 import type { ControlState } from "../../../control/state/control-state.js";
 import type { cache } from "../../../gen/messages.js";
+import { countProblem, demand } from "../../../model/argument-check.js";
+import { linksMax } from "../../../model/links.js";
 import { configuredLease, linksOf } from "../../../model/settings.js";
 import type { AdminService } from "../../../service/admin/admin-service.js";
 import type { ClusterAdmin, VersionStatus } from "../../../service/admin/cluster-admin.js";
+import { linkName } from "../link-handlers.js";
 import { type CallContext, unary } from "../unary.js";
 import { answerWith, changeHandler } from "./admin-change.js";
 import { asOfMessage, regionSettingsMessage } from "./admin-messages.js";
 
 type Backend = {
-  readonly admin: Pick<AdminService, "read">;
+  readonly admin: Pick<AdminService, "read" | "change">;
   readonly cluster: ClusterAdmin;
   readonly self: string;
 };
@@ -32,6 +35,13 @@ export function clusterHandlers(
     backUpCluster: read((state) => ({ content: cluster.backup(state) })),
     setCluster: changeHandler<cache.v1.SetClusterRequest>(context, (request, options, respond) => {
       cluster.set(request.settings, { ...options, dryRun: request.dryRun }, respond);
+    }),
+    addLinks: changeHandler<cache.v1.AddLinksRequest>(context, ({ names }, options, respond) => {
+      demand(countProblem("names", names.length, linksMax));
+      admin.change({ kind: "add-links", names: names.map(linkName) }, options, respond);
+    }),
+    removeLink: changeHandler<cache.v1.RemoveLinkRequest>(context, ({ name }, options, respond) => {
+      admin.change({ kind: "remove-link", name: linkName(name) }, options, respond);
     }),
     upgradeCluster: changeHandler<cache.v1.UpgradeClusterRequest>(
       context,

@@ -1,0 +1,79 @@
+// InvalidationService handlers for the status and the heartbeats of links between clusters.
+
+import type { UntypedServiceImplementation } from "@grpc/grpc-js";
+import { after, earlier } from "../../base/time.js";
+import type { cache } from "../../gen/messages.js";
+import { countProblem, demand } from "../../model/argument-check.js";
+import { CacheError } from "../../model/cache-error.js";
+import { linkNamePattern } from "../../model/cluster-settings.js";
+import { limits } from "../../model/limits.js";
+import type { IncomingLinks } from "../../service/link/incoming-links.js";
+import type { LinkProgress } from "../../service/link/link-progress.js";
+import { refusal } from "./request-fields.js";
+import { type CallContext, unary } from "./unary.js";
+
+/** Milliseconds after which the status of links omits an unresponsive node. */
+const askLinksMs = 1000;
+
+export function linkHandlers(
+  context: CallContext,
+  outgoing: LinkProgress,
+  incomingLinks: IncomingLinks,
+): UntypedServiceImplementation {
+  const { clock, guard } = context;
+  return {
+    listLinks: unary<unknown, cache.v1.ListLinksResponse.$Properties>(
+      context,
+      (_request, deadline, reply, caller) => {
+        const seen = guard.view(caller, "see");
+        outgoing.everywhere(earlier(deadline, after(clock.now(), askLinksMs)), (all) => {
+          const incoming = incomingLinks.list().map((link) => {
+            const ages = Object.entries(link.caughtUpMs).filter(
+              ([name]) => seen?.has(name) ?? true,
+            );
+            return { ...link, connected: link.isConnected, caughtUpMs: Object.fromEntries(ages) };
+          });
+          reply.ok({
+            incoming,
+            links: all.map((link) => ({ ...link, connected: link.isConnected })),
+          });
+        });
+      },
+    ),
+    linkHeartbeat: unary<cache.v1.LinkHeartbeatRequest, cache.v1.LinkHeartbeatResponse.$Properties>(
+      context,
+      (request, deadline, reply, caller) => {
+        const has = (name?: string): boolean => guard.allows(caller, "write", name);
+        const writable = has() ? undefined : { has };
+        if (!incomingLinks.admits(writable)) {
+          throw new CacheError("PERMISSION_DENIED", "a link needs the role writer in its target");
+        }
+        checkHeartbeat(request);
+        incomingLinks.heartbeat(request, { by: caller.name, writable, deadline }, (result) => {
+          if (result instanceof CacheError) reply.fail(result);
+          else reply.ok({ clocks: result.clocks, missed: [...result.missed] });
+        });
+      },
+    ),
+  };
+}
+
+/** @throws {CacheError} INVALID_ARGUMENT unless it can name a link */
+export function linkName(name: string): string {
+  if (linkNamePattern.test(name)) return name;
+  const shown = JSON.stringify(name.slice(0, 60));
+  throw refusal(`invalid link name ${shown}; use up to 40 of a-z 0-9 . _ -`);
+}
+
+function checkHeartbeat(request: cache.v1.LinkHeartbeatRequest): void {
+  const { clusterId, name, address, clocks, caughtUpAfterMs, rejected } = request;
+  if (!/^[0-9a-f]{8,64}$/.test(clusterId)) throw refusal("cluster_id is not the id of a cluster");
+  if (name !== "") linkName(name);
+  if (!/^\P{C}{0,300}$/u.test(address)) throw refusal("address must be host:port");
+  const times = Object.values(clocks);
+  demand(countProblem("clocks", times.length, limits.nodesMax));
+  demand(countProblem("rejected", rejected.length, limits.namespacesMax));
+  if (![caughtUpAfterMs, ...times].every((ms) => Math.abs(ms) <= Number.MAX_SAFE_INTEGER)) {
+    throw refusal("clocks and caught_up_after_ms must be times in milliseconds");
+  }
+}

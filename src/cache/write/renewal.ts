@@ -1,0 +1,46 @@
+// Limits TTL renewals in linked namespaces (PROTOCOL §20). While a link is down, another region may
+// have invalidated an item, and only its expiry ends the staleness.
+
+import type { NamespaceId, Sequence, ShardTime } from "../../model/ids.js";
+import type { Handle } from "../eviction/item-access.js";
+import type { ShardState } from "../shard-state.js";
+import type { Decision } from "./decision.js";
+
+/** The expiry that a live item gets if `wanted` is requested. The limit never shortens its TTL. */
+export function renewedExpiry(
+  { state, namespace, now }: Decision,
+  item: Handle,
+  wanted: ShardTime,
+): ShardTime {
+  const lagMs = state.rules.linkLagMs?.(namespace.settings.name) ?? 0;
+  const present = state.items.expiresAt(item);
+  // ⚑ link-bounds-renewals
+  if (lagMs === 0 || present === 0) return wanted;
+  // ⚑ link-caught-up-allows-renewals
+  const validAt = Math.max(state.writtenAt(item), now - lagMs);
+  const limit = Math.floor(validAt + namespace.config.ttlMaxMs);
+  return Math.min(wanted, Math.max(present, limit)) as ShardTime;
+}
+
+/**
+ * The stamp of a live item that is written again. If a gap has spared it, it needs a newer one to
+ * survive getting a TTL.
+ */
+export function renewedStamp({ state, namespace }: Decision, item: Handle): Sequence {
+  return Math.max(state.items.stamp(item), namespace.stamps.expiring) as Sequence;
+}
+
+/** Whether a gap has spared the live item, so that only a write can give it a TTL. */
+export function isSpared({ state, namespace }: Decision, item: Handle): boolean {
+  // ⚑ spared-survives-expire
+  return state.items.stamp(item) < namespace.stamps.expiring;
+}
+
+/** Whether neither rule can affect a renewal to this TTL. */
+export function mayRenewTo(state: ShardState, id: NamespaceId, ttlMs: number): boolean {
+  const namespace = state.used(id);
+  if (namespace === undefined) return false;
+  if (namespace.stamps.expiring !== 0 && namespace.lastingBytes > 0) return false;
+  const lagMs = state.rules.linkLagMs?.(namespace.settings.name) ?? 0;
+  return lagMs === 0 || ttlMs + lagMs <= namespace.config.ttlMaxMs;
+}

@@ -1,0 +1,77 @@
+// The heartbeats from a link's worker to its target (PROTOCOL §20): when one is due, and what it
+// may claim. Pure: the caller sends them, one at a time.
+
+import { after, type Instant, longAgo } from "../../base/time.js";
+
+/** The target's monotonic clocks, by process. */
+type Clocks = Readonly<Record<string, number>>;
+
+/** See LinkHeartbeatRequest in cache.proto. */
+export type Heartbeat = {
+  readonly clusterId: string;
+  readonly name: string;
+  readonly address: string;
+  readonly replaces: string;
+  readonly clocks: Clocks;
+  readonly caughtUpAfterMs: number;
+  readonly rejected: readonly string[];
+  readonly flushed: boolean;
+};
+
+export type HeartbeatReply = { readonly clocks: Clocks; readonly missed: readonly string[] };
+
+const intervalMs = 1000;
+
+export class Heartbeats {
+  /** The target has confirmed or rejected everything that the source had logged by then. */
+  caughtUpAt: number = Number.NEGATIVE_INFINITY;
+  #clocks: Clocks = {};
+  #repliedAt: Instant;
+  #dueAt: Instant = longAgo;
+  #isInFlight = false;
+  #isFailing = false;
+  /** The lane's ticket of the flush that the target has asked for. */
+  #flush: number | undefined;
+
+  constructor(now: Instant) {
+    this.#repliedAt = now;
+  }
+
+  /** For how long the target has been unreachable. */
+  silenceMs(now: Instant): number {
+    return this.#isFailing ? now - this.#repliedAt : 0;
+  }
+
+  /**
+   * The claims of the heartbeat to send now, if one is due.
+   * @param confirmed the lane's confirmed tickets
+   */
+  take(
+    now: Instant,
+    confirmed: number,
+  ): Pick<Heartbeat, "clocks" | "caughtUpAfterMs" | "flushed"> | undefined {
+    if (this.#isInFlight || now < this.#dueAt || confirmed < (this.#flush ?? 0)) return undefined;
+    this.#isInFlight = true;
+    this.#dueAt = after(now, intervalMs);
+    const flushed = this.#flush !== undefined;
+    // The clocks were read before the reply arrived, so the sum errs towards the past.
+    // ⚑ link-heartbeat-claims-caught-up
+    const caughtUpAfterMs = this.caughtUpAt - this.#repliedAt;
+    if (!Number.isFinite(caughtUpAfterMs)) return { clocks: {}, caughtUpAfterMs: 0, flushed };
+    return { clocks: this.#clocks, caughtUpAfterMs, flushed };
+  }
+
+  /** @param ticket the lane's last one, after the missed namespaces were added */
+  replied({ clocks, missed }: HeartbeatReply, ticket: number, now: Instant): void {
+    this.#isInFlight = false;
+    this.#isFailing = false;
+    this.#clocks = clocks;
+    this.#repliedAt = now;
+    this.#flush = missed.length === 0 ? undefined : ticket;
+  }
+
+  failed(): void {
+    this.#isInFlight = false;
+    this.#isFailing = true;
+  }
+}

@@ -1,0 +1,43 @@
+// Keeps the namespace settings that applications chose with CONFIG SET when a policy is applied. A
+// policy that still declares the value from before has not changed the setting.
+
+import type { NamespaceConfig } from "../../model/namespace-config.js";
+import { type NamespaceRecord, overridable } from "../state/control-state.js";
+
+type Overrides = NonNullable<NamespaceRecord["overridden"]>;
+
+/** The namespace with the overrides that remain, or begin, when it gets this config. */
+export function withOverridesAfter(
+  namespace: NamespaceRecord,
+  config: NamespaceConfig,
+  isConfigSet: boolean,
+): NamespaceRecord {
+  const overrides = overridable.flatMap((setting) => {
+    const known = namespace.overridden?.find((one) => one.setting === setting);
+    const before = namespace.config[setting];
+    if (config[setting] === before) return known ?? [];
+    return isConfigSet ? (known ?? { setting, before }) : [];
+  });
+  return withOverrides(namespace, overrides);
+}
+
+/** The namespace without the overrides of the settings that a policy changes. */
+export function withOverridesUnder(
+  namespace: NamespaceRecord,
+  declared: NamespaceConfig,
+): NamespaceRecord {
+  const kept = namespace.overridden?.filter(({ setting, before }) => declared[setting] === before);
+  return withOverrides(namespace, kept ?? []);
+}
+
+export function overridingValues({
+  overridden = [],
+  config,
+}: NamespaceRecord): Partial<NamespaceConfig> {
+  return Object.fromEntries(overridden.map(({ setting }) => [setting, config[setting]]));
+}
+
+function withOverrides(namespace: NamespaceRecord, overridden: Overrides): NamespaceRecord {
+  if (overridden.length > 0) return { ...namespace, overridden };
+  return namespace.overridden === undefined ? namespace : { ...namespace, overridden: undefined };
+}

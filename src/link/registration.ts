@@ -1,0 +1,31 @@
+// Registers a worker's links in its source cluster, so that receipts wait for them even while no
+// worker is running.
+
+import { adminServiceDefinition } from "../gen/services.js";
+import { CacheError } from "../model/cache-error.js";
+import { linkStateSince } from "../model/links.js";
+import type { CacheClient } from "../sdk/cache-client.js";
+
+/** Resolves with the cluster's other links. */
+export async function register(
+  { admin }: CacheClient,
+  names: readonly string[],
+): Promise<string[]> {
+  const { links = [], version } = await admin.cluster();
+  const others = links.filter((name) => !names.includes(name));
+  const missing = names.filter((name) => !links.includes(name));
+  if (missing.length === 0) return others;
+  const all = [...others, ...names].join(",");
+  try {
+    if (version < linkStateSince) await admin.setCluster({ links: all });
+    else await admin.calls.change(adminServiceDefinition.addLinks, { names: missing }, {});
+    return others;
+  } catch (cause) {
+    const isDenied = cause instanceof CacheError && cause.code === "PERMISSION_DENIED";
+    if (!isDenied || version >= linkStateSince) throw cause;
+    const text =
+      "this worker's targets are missing from the cluster's links; run: cachectl cluster set " +
+      `links=${all}`;
+    throw new CacheError(cause.code, text, { cause });
+  }
+}

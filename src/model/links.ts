@@ -1,0 +1,98 @@
+// Links between clusters (PROTOCOL §20): what the control state and the shards store about them,
+// and when one counts as a problem.
+
+import { counter, flag, list, struct, text, type ValueOf } from "../base/shape.js";
+import type { Sequence } from "./ids.js";
+import { formatDuration } from "./quantity.js";
+
+/** The cluster version that introduced stored positions, incoming links and sparing gaps. */
+export const linkStateSince = 5;
+
+/** The most links in each direction. */
+export const linksMax = 64;
+
+/** The only tag of a link log entry that stands for unknown invalidations. No item has it. */
+export const gapTag = "";
+
+/** A link from another cluster. */
+export const incomingLink = struct({
+  clusterId: text(),
+  /** Empty if its worker's configuration has none. */
+  name: text(),
+  address: text(),
+  /** The linked namespaces that its workers have had a role on; `*` = all. */
+  namespaces: list(text()),
+});
+export type IncomingLink = ValueOf<typeof incomingLink>;
+
+export function incomingName({
+  name,
+  clusterId,
+}: Pick<IncomingLink, "name" | "clusterId">): string {
+  return name || clusterId.slice(0, 8);
+}
+
+export function covers({ namespaces }: Pick<IncomingLink, "namespaces">, name: string): boolean {
+  return namespaces.includes("*") || namespaces.includes(name);
+}
+
+/** How far a link's target has confirmed a shard's link log. */
+export const storedPosition = struct({
+  link: text(),
+  sequence: counter<Sequence>(),
+  /** The lower positions of the namespaces that the target rejects. */
+  held: list(struct({ namespace: text(), sequence: counter<Sequence>() })),
+});
+export type StoredPosition = ValueOf<typeof storedPosition>;
+
+/** The position in one namespace; 0 = none. */
+export function positionIn(position: StoredPosition | undefined, namespace: string): Sequence {
+  const held = position?.held.find((one) => one.namespace === namespace);
+  return (held ?? position)?.sequence ?? (0 as Sequence);
+}
+
+/** Combines a position with a worker's report. Both are true, so the later one counts. */
+export function advanced(
+  before: StoredPosition | undefined,
+  report: {
+    readonly link: string;
+    readonly sequence: Sequence;
+    readonly rejected: readonly string[];
+  },
+): StoredPosition {
+  const sequence = Math.max(before?.sequence ?? 0, report.sequence) as Sequence;
+  const names = new Set([...(before?.held ?? []).map((one) => one.namespace), ...report.rejected]);
+  const held = [...names].map((namespace) => {
+    // ⚑ link-position-stops-at-rejected
+    const reported = report.rejected.includes(namespace) ? 0 : report.sequence;
+    return { namespace, sequence: Math.max(positionIn(before, namespace), reported) as Sequence };
+  });
+  return { link: report.link, sequence, held: held.filter((one) => one.sequence < sequence) };
+}
+
+/** One node's view of a link. */
+export const linkHealth = struct({
+  name: text(),
+  isIncoming: flag,
+  lagMs: counter(),
+  /** Empty = none is known. */
+  error: text(),
+});
+export type LinkHealth = ValueOf<typeof linkHealth>;
+
+/** The lag from which on a link is late. With an error, it only has to outlast a restart. */
+const lateMs = 30_000;
+const failingMs = 10_000;
+
+/** Describes each late link once, by the worst of its views. */
+export function linkProblems(views: readonly LinkHealth[]): string[] {
+  const problems = new Map<string, string>();
+  for (const { name, isIncoming, lagMs, error } of [...views].sort((a, b) => a.lagMs - b.lagMs)) {
+    if (lagMs < (error === "" ? lateMs : failingMs)) continue;
+    const link = `the link ${isIncoming ? "from" : "to"} ${name}`;
+    const lag = formatDuration(lagMs - (lagMs % (lagMs < 120_000 ? 1000 : 60_000)));
+    const effect = `${isIncoming ? "this" : "that"} region may serve old values`;
+    problems.set(link, `${link} is ${lag} behind, so ${effect}${error && `: ${error}`}`);
+  }
+  return [...problems.values()].sort();
+}

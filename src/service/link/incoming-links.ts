@@ -1,0 +1,272 @@
+// The target's side of links (PROTOCOL §20). A worker's heartbeat registers its link in the control
+// state, and tells every node when the link was last caught up. That time stays in memory. It is
+// relative to a reading of the node's own clock, so a delayed heartbeat proves nothing newer.
+
+import { double, list, message, pair, struct, text, type ValueOf } from "../../base/shape.js";
+import { after, earlier, type Instant } from "../../base/time.js";
+import type { Heartbeat, HeartbeatReply } from "../../changes/link/heartbeats.js";
+import { linkedIn } from "../../driver/shard/link-records.js";
+import type { NamespaceView } from "../../model/access.js";
+import { CacheError } from "../../model/cache-error.js";
+import {
+  covers,
+  type IncomingLink,
+  incomingName,
+  type LinkHealth,
+  linkStateSince,
+} from "../../model/links.js";
+import type { AdminService } from "../admin/admin-service.js";
+import { askNodes } from "../admin/ask-nodes.js";
+import type { DataNode } from "../data-node.js";
+
+type Sender = {
+  readonly by: string | undefined;
+  /** The namespaces that it may write; undefined = all. */
+  readonly writable: NamespaceView | undefined;
+  readonly deadline: Instant;
+};
+
+export type IncomingStatus = Omit<IncomingLink, "namespaces"> & {
+  readonly isConnected: boolean;
+  readonly lagMs: number;
+  /** By namespace, an upper bound on the time since the link was caught up. */
+  readonly caughtUpMs: Readonly<Record<string, number>>;
+};
+
+type Progress = {
+  /** When this node began to expect heartbeats. */
+  readonly since: Instant;
+  heardAt: Instant | undefined;
+  /** By namespace. */
+  readonly caughtUpAt: Map<string, number>;
+  /** When a heartbeat first found each namespace linked. */
+  readonly linkedAt: Map<string, Instant>;
+};
+
+/** A process's boot id, and a time on its clock. */
+const clockReading = pair(text(), double());
+const notice = struct({
+  clusterId: text(),
+  namespaces: list(text()),
+  caughtUp: list(clockReading),
+});
+const noticeMessage = message(notice);
+const readingMessage = message(clockReading);
+
+/** Workers send a heartbeat every second. After this long, one counts as absent. */
+const silenceMsMax = 5000;
+/** How long a heartbeat waits for the other nodes. */
+const noticeMs = 500;
+
+export class IncomingLinks {
+  readonly #node: DataNode;
+  readonly #admin: Pick<AdminService, "change">;
+  /** By the source's cluster id. */
+  #progress = new Map<string, Progress>();
+  #followed: readonly IncomingLink[] = [];
+
+  constructor(node: DataNode, admin: Pick<AdminService, "change">) {
+    this.#node = node;
+    this.#admin = admin;
+    node.calls.serve("link-heartbeat", ({ payload, reply }) => {
+      reply(readingMessage.encode(this.#note(noticeMessage.decode(payload))));
+    });
+    node.onTick(() => void this.#links());
+  }
+
+  /** Whether a user who may write these namespaces can be a link's worker. */
+  admits(writable: Sender["writable"]): boolean {
+    return !writable || [...this.#node.state.namespaces.keys()].some((name) => writable.has(name));
+  }
+
+  heartbeat(
+    beat: Heartbeat,
+    sender: Sender,
+    respond: (reply: HeartbeatReply | CacheError) => void,
+  ): void {
+    const { state } = this.#node;
+    const { writable, by, deadline } = sender;
+    const namespaces = this.#linked().filter((name) => writable?.has(name) ?? true);
+    const scope = writable === undefined ? ["*"] : namespaces;
+    const plan = state.clusterVersion < linkStateSince ? "ignore" : this.#plan(beat, scope);
+    if (plan === "ignore") respond({ clocks: {}, missed: [] });
+    else if (plan === "known") this.#spread(beat, namespaces, deadline, respond);
+    else if (plan instanceof CacheError) respond(plan);
+    else if (plan.isGap && !beat.flushed && namespaces.length > 0) {
+      respond({ clocks: {}, missed: namespaces });
+    } else {
+      const command = {
+        kind: "put-incoming-link",
+        link: plan.link,
+        replaces: plan.replaces,
+      } as const;
+      this.#admin.change(command, { requestId: "", basisIndex: 0, deadline, by }, (changed) => {
+        if (changed.ok) this.#spread(beat, namespaces, deadline, respond);
+        else respond(changed.error);
+      });
+    }
+  }
+
+  /** See {@link LinkLag}. Infinite while this process has no proof. */
+  lagMs(namespace: string): number {
+    const links = this.#links();
+    if (links.length === 0) return 0;
+    const { state, clock } = this.#node;
+    if ((state.namespaces.get(namespace)?.config.link ?? "none") === "none") return 0;
+    let lagMs = 0;
+    for (const link of links) {
+      if (!covers(link, namespace)) continue;
+      const at = this.#progress.get(link.clusterId)?.caughtUpAt.get(namespace);
+      // ⚑ link-unknown-lag-is-infinite
+      if (at === undefined) return Number.POSITIVE_INFINITY;
+      lagMs = Math.max(lagMs, clock.now() - at);
+    }
+    return lagMs;
+  }
+
+  list(): IncomingStatus[] {
+    const now = this.#node.clock.now();
+    return this.#links().map((link) => {
+      const { clusterId, address } = link;
+      const progress = this.#progress.get(clusterId);
+      const heardAt = progress?.heardAt ?? progress?.since ?? now;
+      const times = this.#linked()
+        .filter((name) => covers(link, name))
+        .map((name) => progress?.caughtUpAt.get(name) ?? progress?.linkedAt.get(name) ?? heardAt);
+      const ages = [...(progress?.caughtUpAt ?? [])].map(([name, at]) => [
+        name,
+        Math.ceil(now - at),
+      ]);
+      return {
+        name: incomingName(link),
+        clusterId,
+        address,
+        isConnected: this.#isConnected(link),
+        lagMs: Math.ceil(now - Math.min(heardAt, ...times)),
+        caughtUpMs: Object.fromEntries(ages),
+      };
+    });
+  }
+
+  health(): LinkHealth[] {
+    return this.list().map(({ name, address, isConnected, lagMs }) => {
+      const error = isConnected ? "" : `no heartbeat from the link worker of ${address}`;
+      return { name, isIncoming: true, lagMs, error };
+    });
+  }
+
+  /** What the control state lacks about the sender of a heartbeat. */
+  #plan({ clusterId, name, address, replaces }: Heartbeat, namespaces: readonly string[]) {
+    const links = this.#links();
+    const known = links.find((one) => one.clusterId === clusterId);
+    const link = {
+      clusterId,
+      // Two workers of one source may disagree, and must not rename it in turns.
+      name: known?.name || name,
+      address,
+      namespaces: [...new Set([...(known?.namespaces ?? []), ...namespaces])],
+    };
+    if (known?.name === link.name && namespaces.every((one) => covers(known, one))) return "known";
+    const others = links.filter((one) => one !== known);
+    const isNamesake = (one: IncomingLink): boolean => name !== "" && one.name === name;
+    if (
+      others.some((one) => isNamesake(one) && one.clusterId !== replaces && this.#isConnected(one))
+    ) {
+      return new CacheError("CONFLICT", `another cluster is linked to the target as ${name}`);
+    }
+    const replaced = others.filter((one) => isNamesake(one) || one.clusterId === replaces);
+    // Without a name, a rebuilt region cannot be told from a new one.
+    const mayReplace = others.some(
+      (one) => (one.name === "" || name === "") && this.#silenceMs(one) >= silenceMsMax,
+    );
+    // ⚑ link-rebuilt-source-is-gap
+    const isGap = replaced.length > 0 || (known === undefined && mayReplace);
+    // A sender cannot end the link of namespaces that it has no role on.
+    const ended = replaced.filter((one) =>
+      one.namespaces.every((name) => covers({ namespaces }, name)),
+    );
+    return { link, isGap, replaces: ended.map((one) => one.clusterId) };
+  }
+
+  #spread(
+    { clusterId, clocks, caughtUpAfterMs, rejected }: Heartbeat,
+    writable: readonly string[],
+    deadline: Instant,
+    respond: (reply: HeartbeatReply) => void,
+  ): void {
+    const { calls, clock, self, state } = this.#node;
+    const afterMs = caughtUpAfterMs - (Math.abs(caughtUpAfterMs) * state.settings.driftPct) / 100;
+    const caughtUp = Object.entries(clocks).map(([id, at]) => [id, at + afterMs] as const);
+    // ⚑ link-rejected-is-behind
+    const namespaces = writable.filter((name) => !rejected.includes(name));
+    const sent = { clusterId, namespaces, caughtUp };
+    const readings = [this.#note(sent)];
+    const others = [...state.nodes.values()].filter((one) => {
+      return one.id !== self && one.state !== "GONE" && one.state !== "FENCED";
+    });
+    const question = {
+      method: "link-heartbeat",
+      payload: noticeMessage.encode(sent),
+      deadline: earlier(deadline, after(clock.now(), noticeMs)),
+      decode: readingMessage.decode,
+    } as const;
+    askNodes(
+      calls,
+      others.map(({ id }) => id),
+      question,
+      {
+        take: (_from, reading) => readings.push(reading),
+        done: () => respond({ clocks: Object.fromEntries(readings), missed: [] }),
+      },
+    );
+  }
+
+  #note({ clusterId, namespaces, caughtUp }: ValueOf<typeof notice>): ValueOf<typeof clockReading> {
+    const { bootId, clock } = this.#node;
+    const now = clock.now();
+    this.#links();
+    const progress = this.#progress.get(clusterId);
+    if (progress === undefined) return [bootId, now];
+    const { caughtUpAt, linkedAt } = progress;
+    progress.heardAt = now;
+    const linked = new Set(this.#linked());
+    for (const name of linked) if (!linkedAt.has(name)) linkedAt.set(name, now);
+    const [, at] = caughtUp.find(([id]) => id === bootId) ?? [];
+    if (at !== undefined && at <= now) {
+      for (const name of namespaces) caughtUpAt.set(name, Math.max(at, caughtUpAt.get(name) ?? at));
+    }
+    for (const times of [caughtUpAt, linkedAt]) {
+      for (const name of times.keys()) if (!linked.has(name)) times.delete(name);
+    }
+    return [bootId, now];
+  }
+
+  #isConnected(link: IncomingLink): boolean {
+    const isHeard = this.#progress.get(link.clusterId)?.heardAt !== undefined;
+    return isHeard && this.#silenceMs(link) < silenceMsMax;
+  }
+
+  #silenceMs({ clusterId }: IncomingLink): number {
+    const progress = this.#progress.get(clusterId);
+    return progress ? this.#node.clock.now() - (progress.heardAt ?? progress.since) : 0;
+  }
+
+  #linked(): string[] {
+    return Array.from(linkedIn(this.#node.state.namespaces).values(), ({ name }) => name);
+  }
+
+  /** The registered links. Afterwards, exactly these have a progress. */
+  #links(): readonly IncomingLink[] {
+    const links = this.#node.state.settings.incomingLinks;
+    if (links === this.#followed) return links;
+    const before = this.#progress;
+    this.#followed = links;
+    this.#progress = new Map();
+    for (const { clusterId } of links) {
+      const since = this.#node.clock.now();
+      const none = { since, heardAt: undefined, caughtUpAt: new Map(), linkedAt: new Map() };
+      this.#progress.set(clusterId, before.get(clusterId) ?? none);
+    }
+    return links;
+  }
+}
