@@ -76,7 +76,7 @@ export const clusterSettingHelp: Readonly<Record<SettingName, string>> = {
   links: "remote clusters that invalidations with `wait: all` wait for, such as `us,ap`",
   journal: "durable writes are acknowledged once applied (`off`), `written` to disk, or `synced`",
   recovery_timeout:
-    "how long durable or unevictable data waits for missing nodes; `none`: no limit",
+    "how long durable data waits for missing nodes (`none`: no limit); unevictable: up to 2m",
   home: "region that hosts the primaries; `none` spreads replicas over all regions",
   redis_events: "whose keys a Redis Cluster port announces: those of the `cluster`, or its `node`",
   survive: "failure domain to survive; `region` keeps one backup outside the home region",

@@ -229,9 +229,29 @@ const resharded: Directed = {
   },
 };
 
+const besideSessions: Directed = {
+  name: "durable-beside-unevictable",
+  rule: "§6.7 the wait for unevictable items is limited, and counts towards recovery_timeout",
+  knobs: knobsWith(1),
+  script(stage) {
+    prepare(stage, { recoveryTimeoutMs: 0 });
+    createDurable(stage, "sessions", { durable: "off", eviction: "none" });
+    stage.kill(stage.primary(0));
+    stage.runFor(110_000);
+    stage.demand(!isClosed(stage), "I42", "the shard did not wait for its unevictable items");
+    stage.eventually("a cold start without recovery_timeout", () => isClosed(stage), 20_000);
+    stage.changeSettings({ recoveryTimeoutMs: 120_000 });
+    const isOverdue = (): boolean => stage.shard(0).recovery?.isOverdue === true;
+    stage.runFor(20_000);
+    stage.demand(!isOverdue(), "I45", "live nodes had no time to read their journals");
+    stage.eventually("the end of recovery_timeout", isOverdue, 15_000);
+  },
+};
+
 export const durableRecoveryScenarios: readonly Directed[] = [
   killed,
   awaited,
+  besideSessions,
   crowded,
   abandoned,
   lagging("written"),

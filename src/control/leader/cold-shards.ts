@@ -3,7 +3,6 @@
 
 import { after, type Duration, type Instant } from "../../base/time.js";
 import type { NodeId, ShardId } from "../../model/ids.js";
-import { isVolatile } from "../../model/namespace-config.js";
 import {
   expectationOf,
   followersOf,
@@ -12,8 +11,8 @@ import {
 } from "../../model/shard-map.js";
 import type { FailoverItem } from "../commands/command.js";
 import type { ControlState } from "../state/control-state.js";
-import { hasItemsIn } from "../state/durable-namespaces.js";
 import { isEligible } from "../state/registry.js";
+import { unevictableWaitMs } from "../state/unevictable-wait.js";
 import { heirlessShards } from "./failover.js";
 import type { IndirectProbe } from "./indirect-probe.js";
 import { chooseColdPrimary } from "./placement/copy-plans.js";
@@ -159,12 +158,9 @@ export class ColdStarts {
     const patienceMs = isRegionLost ? Math.max(regionPatienceMs, coldAfterMs) : coldAfterMs;
     // ⚑ cold-start-waits
     if (!time.hasCome(after(since, patienceMs))) return false;
-    const { recoveryTimeoutMs, onHomeLost } = state.settings;
-    const startsEmpty = !isRegionLost || onHomeLost === "cold";
+    const startsEmpty = !isRegionLost || state.settings.onHomeLost === "cold";
     // ⚑ unevictable-is-awaited
-    if (startsEmpty && mayHoldUnevictableItems(shard, state)) {
-      if (recoveryTimeoutMs === 0 || !time.hasCome(after(since, recoveryTimeoutMs))) return false;
-    }
+    if (startsEmpty && !time.hasCome(after(since, unevictableWaitMs(state, shard)))) return false;
     // ⚑ heard-copy-is-awaited
     return hearing.areSilent(absent, cluster);
   }
@@ -186,19 +182,6 @@ export class ColdStarts {
 
 function mayHoldDirtyItems({ namespaces }: ControlState): boolean {
   return [...namespaces.values()].some(({ config }) => config.writePolicy === "write_behind");
-}
-
-/**
- * Decided by configuration, since the first such item may be newer than any report. A cold start
- * does not empty a durable namespace: it closes it until its data is recovered (PROTOCOL §21).
- */
-function mayHoldUnevictableItems({ slots }: Shard, { namespaces }: ControlState): boolean {
-  for (const namespace of namespaces.values()) {
-    const { eviction, durable } = namespace.config;
-    const keepsItems = eviction === "none" || isVolatile(eviction);
-    if (keepsItems && !durable && hasItemsIn(namespace, slots)) return true;
-  }
-  return false;
 }
 
 /** Nodes that must not be given a shard now. */

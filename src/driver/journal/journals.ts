@@ -127,7 +127,8 @@ export class Journals {
 
   /** Call it after the replicas have got a new control state. */
   follow(state: ControlState, before: ControlState, now: Instant): void {
-    if (state.shards !== before.shards) this.recoveries.follow(state, now);
+    if (state.shards !== before.shards || state.nodes !== before.nodes)
+      this.recoveries.follow(state, now);
     if (this.recoveries.isBusy) this.#tendSoon();
     if (state.namespaces === before.namespaces) return;
     for (const { journal } of this.#options.copies.values()) {

@@ -8,6 +8,8 @@ import type { ControlState } from "../../control/state/control-state.js";
 import { durableNamespaces } from "../../control/state/durable-namespaces.js";
 import { checkedRecoverySince } from "../../control/state/recovery-gaps.js";
 import { notesOf, offersOf, sourceOf } from "../../control/state/recovery-source.js";
+import { isEligible } from "../../control/state/registry.js";
+import { unevictableWaitMs } from "../../control/state/unevictable-wait.js";
 import type { Epoch, Sequence, ShardId, ShardTime } from "../../model/ids.js";
 import { noSequence } from "../../model/sequence.js";
 import { type Member, type Shard, sameMember } from "../../model/shard-map.js";
@@ -44,6 +46,8 @@ type Replayed = Piece & { readonly store: ShardStore };
 type Attempt = {
   readonly since: Epoch;
   readonly seenAt: Instant;
+  /** How long the shard had waited for the same nodes before, for its unevictable items. */
+  readonly waitedMs: number;
   /** `failed` = the journal cannot be read, or does not fit into memory. */
   phase: "new" | "surveying" | "surveyed" | "replaying" | "replayed" | "failed";
   failure?: string;
@@ -68,6 +72,8 @@ const tasksMax = 4;
 export class Recoveries {
   readonly #parts: RecoveriesParts;
   readonly #attempts = new Map<ShardId, Attempt>();
+  /** Since when shards have had no live in-sync replica. */
+  #lost = new Map<ShardId, { readonly ordinal: number; readonly at: Instant }>();
   readonly #scratch = { opened: 0 };
   #tasks = 0;
 
@@ -89,15 +95,25 @@ export class Recoveries {
   }
 
   /** Call it once the replicas follow a new shard map, so that closed shards write nothing. */
-  follow({ shards }: ControlState, now: Instant): void {
+  follow(state: ControlState, now: Instant): void {
+    const { shards, nodes } = state;
     for (const [id, attempt] of this.#attempts) {
       if (shards[id]?.recovery?.since === attempt.since) continue;
       this.#attempts.delete(id);
       discard(attempt);
     }
-    for (const { id, recovery } of shards) {
+    const before = this.#lost;
+    this.#lost = new Map();
+    for (const shard of shards) {
+      const { id, recovery, ordinal, inSync } = shard;
+      const lost = before.get(id);
+      if (!inSync.some((member) => isEligible(nodes, member))) {
+        this.#lost.set(id, lost?.ordinal === ordinal ? lost : { ordinal, at: now });
+      }
       if (recovery === undefined || this.#attempts.has(id)) continue;
-      const times = { seenAt: now, submittedAt: longAgo };
+      const lostMs = lost?.ordinal === ordinal - 1 ? now - lost.at : 0;
+      const waitedMs = Math.min(lostMs, unevictableWaitMs(state, shard));
+      const times = { seenAt: now, waitedMs, submittedAt: longAgo };
       this.#attempts.set(id, { since: recovery.since, phase: "new", ...times });
     }
   }
@@ -162,13 +178,18 @@ export class Recoveries {
 
   #missingOffer(shard: Shard, attempt: Attempt, now: Instant): OfferItem | undefined {
     const { id, recovery } = shard;
-    const { since, phase, survey, seenAt } = attempt;
+    const { since, phase, survey, seenAt, waitedMs } = attempt;
     const isFailed = phase === "failed";
     if (recovery === undefined || (survey === undefined && !isFailed)) return undefined;
     const { settings, clusterVersion } = this.#parts.state();
     const { recoveryTimeoutMs } = settings;
+    // Live nodes still need time to read their journals.
+    const leftMs = Math.max(
+      recoveryTimeoutMs - waitedMs,
+      Math.min(recoveryTimeoutMs, comparisonMs),
+    );
     // ⚑ recovery-waits-for-timeout
-    const isOverdue = recoveryTimeoutMs > 0 && now >= after(seenAt, recoveryTimeoutMs);
+    const isOverdue = recoveryTimeoutMs > 0 && now >= after(seenAt, leftMs);
     const known = offersOf(shard).find(({ by }) => sameMember(by, this.#parts.self));
     const isChecked = clusterVersion >= checkedRecoverySince;
     const isComparisonOver = (isChecked && now >= after(seenAt, comparisonMs)) || undefined;

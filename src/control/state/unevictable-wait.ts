@@ -1,0 +1,29 @@
+// How long a shard without a reachable replica waits for the sake of unevictable items, before it
+// starts empty (PROTOCOL §6.7).
+
+import type { Duration } from "../../base/time.js";
+import { isVolatile } from "../../model/namespace-config.js";
+import type { Shard } from "../../model/shard-map.js";
+import type { ControlState } from "./control-state.js";
+import { hasItemsIn } from "./durable-namespaces.js";
+
+/**
+ * All namespaces of the shard are unavailable meanwhile. A longer `recovery_timeout` is meant for
+ * durable ones, which a cold start only closes until their data is recovered (PROTOCOL §21).
+ */
+const waitMsMax: Duration = 120_000;
+
+/** Decided by configuration, since the first such item may be newer than any report. */
+export function unevictableWaitMs(
+  { namespaces, settings }: ControlState,
+  { slots }: Shard,
+): Duration {
+  for (const namespace of namespaces.values()) {
+    const { eviction, durable } = namespace.config;
+    const keepsItems = eviction === "none" || isVolatile(eviction);
+    if (keepsItems && !durable && hasItemsIn(namespace, slots)) {
+      return Math.min(settings.recoveryTimeoutMs || waitMsMax, waitMsMax);
+    }
+  }
+  return 0;
+}
