@@ -22,6 +22,31 @@ type Alerts = { groups: { rules: { alert: string; expr: string }[] }[] };
 /** Metrics without a value on a healthy node without traffic of that kind. */
 const mayBeEmpty = /evictions|failures_total|replication_lag|namespace_budget|result!="miss"/;
 
+it.skipIf(isMissing)("alerts on a slow or overloaded node, but not on a busy machine", () => {
+  const lags = { a: [0.002, 0.08, 0.001], b: [0.08, 0.08, 0.09] };
+  const series = Object.entries(lags).flatMap(([job, all]) =>
+    all.map((lag, at) => ({
+      series: `holdfast_delay_seconds{job="${job}",instance="${job}${at}",kind="event_loop"}`,
+      values: `${lag}`,
+    })),
+  );
+  series.push({ series: 'holdfast_shedding{job="a",instance="a2"}', values: "1" });
+  const firing = {
+    expr: 'count by (alertname, instance) (ALERTS{alertstate="firing",instance!=""})',
+    exp_samples: [
+      { labels: '{alertname="HoldfastSlowNode",instance="a1"}', value: 1 },
+      { labels: '{alertname="HoldfastRequestsQueue",instance="a2"}', value: 1 },
+    ],
+  };
+  const tests = [{ interval: "1m", input_series: series, promql_expr_test: [firing] }];
+  const folder = mkdtempSync(join(tmpdir(), "holdfast-promtool-"));
+  const file = join(folder, "tests.yml");
+  writeFileSync(file, JSON.stringify({ rule_files: [alertsFile], tests }));
+  const { status, output } = spawnSync("promtool", ["test", "rules", file]);
+  rmSync(folder, { recursive: true });
+  expect(status, output.join("")).toBe(0);
+});
+
 it.skipIf(isMissing)("runs every query of the board and every alert", async () => {
   await using node = await startOneNode();
   await using client = await connect({ endpoints: [node.address] });
