@@ -45,6 +45,14 @@ export const overloadMutants: readonly Mutant[] = [
     seedsMax: 3,
   },
   {
+    name: "outrun-backup-stays-in-sync",
+    rule: "§5 a backup leaves the in-sync set if writers do not slow down for it",
+    at: "outrun-backup-leaves",
+    change: alwaysFalse,
+    scenarios: ["writers-do-not-slow-down"],
+    seedsMax: 3,
+  },
+  {
     name: "writers-ignore-a-slow-backup",
     rule: "§5 a slow backup slows asynchronous writers down",
     at: "slow-backup-slows-writers",

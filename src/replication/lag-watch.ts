@@ -5,7 +5,7 @@ import { NumberQueue } from "../base/number-queue.js";
 import { after, type Duration, type Instant, longAgo } from "../base/time.js";
 import type { Sequence } from "../model/ids.js";
 
-const slowFromMs: Duration = 500;
+export const slowFromMs: Duration = 500;
 /** A backup that catches up after a pause is far behind for a tick or two. */
 const confirmations = 3;
 /** Backups that acknowledge nothing for so long are stalled. */
@@ -23,6 +23,11 @@ export class LagWatch {
   #replicated = 0;
   #stalledAt: Instant = longAgo;
   #lateAcks = 0;
+
+  /** The first sequence that has waited for {@link lagMs}. */
+  get awaited(): number {
+    return this.#samples.length === 0 ? 0 : this.#samples.at(0);
+  }
 
   /** @param replicated all in-sync backups have the records up to here */
   tick(last: Sequence, replicated: Sequence, now: Instant): void {

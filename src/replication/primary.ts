@@ -22,7 +22,7 @@ import { EarlyResumes } from "./early-resumes.js";
 import { Feeder, type FeederOptions } from "./feeder.js";
 import { InSyncSet } from "./in-sync.js";
 import { assertNotReleased, assertSameProcess } from "./invariants.js";
-import { LagWatch } from "./lag-watch.js";
+import { LagWatch, slowFromMs } from "./lag-watch.js";
 import { lastCommon } from "./lineage.js";
 import { isStillMissing } from "./lost-changes.js";
 import type { Ack, Kept, Lost, PartAck, Resume, RewindFetch } from "./message.js";
@@ -67,6 +67,8 @@ export class Primary {
   readonly #feeder: Feeder;
   readonly #start: Sequence;
   readonly #early = new EarlyResumes();
+  /** Replicas that were dropped as too slow, with the last sequence at some time since. */
+  readonly #outrun = new WeakMap<CopyProgress, { last: Sequence; at: Instant }>();
   #shard: Shard;
   #acked: Sequence = noSequence;
   #releasing: number | undefined;
@@ -214,6 +216,15 @@ export class Primary {
     if (sameMember(member, this.#copy.self)) return;
     this.#inSync.exclude(member, after(now, this.#settings().inSyncTimeoutMs));
     this.#tendInSync(now);
+  }
+
+  /** Removes the backups that cause the {@link lag} from the in-sync set, until they keep up. */
+  dropSlowest(now: Instant): void {
+    for (const progress of this.#feeder.all()) {
+      if (!this.#inSync.needs(progress.member) || progress.acked >= this.lag.awaited) continue;
+      this.#outrun.set(progress, { last: this.#copy.last, at: now });
+      this.shrink(progress.member, now);
+    }
   }
 
   /** See {@link Feeder.askForAcks}. */
@@ -433,9 +444,22 @@ export class Primary {
     // ⚑ follower-only-follows
     if (progress.isFollower) return;
     if (!progress.complete || this.#inSync.needs(progress.member)) return;
+    if (!this.#keepsUp(progress)) return;
     const at = this.#copy.log.indexAfter(progress.acked);
     if (at === undefined || this.#copy.log.end - at > candidateLagMax) return;
     this.#inSync.addCandidate(progress.member, this.#copy.last);
+  }
+
+  /** On a slow link, even a few records take seconds, so a dropped replica is judged by time. */
+  #keepsUp(progress: CopyProgress): boolean {
+    const goal = this.#outrun.get(progress);
+    if (goal === undefined) return true;
+    if (progress.acked < goal.last) return false;
+    const { last } = this.#copy;
+    const keepsUp = progress.acked >= last || this.#tickedAt - goal.at < slowFromMs;
+    if (keepsUp) this.#outrun.delete(progress);
+    else this.#outrun.set(progress, { last, at: this.#tickedAt });
+    return keepsUp;
   }
 
   #tendInSync(now: Instant): void {

@@ -311,7 +311,7 @@ export class Replica {
   }
 
   /** How far the in-sync backups are; undefined unless this is the primary. */
-  get backups(): Pick<Primary, "lag" | "replicated"> | undefined {
+  get backups(): Pick<Primary, "lag" | "replicated" | "dropSlowest"> | undefined {
     return this.#primary;
   }
 

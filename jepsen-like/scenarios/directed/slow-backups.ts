@@ -1,27 +1,41 @@
 // Scenarios for asynchronous writes that arrive faster than a backup receives them (PROTOCOL §5).
 
 import { settingsForLease } from "../../../src/model/settings.js";
+import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
+import { isStored } from "./durable-parts.js";
+import { type Asking, send, setRequest } from "./parts.js";
 import type { Stage } from "./stage.js";
 
 const knobs = { shards: 1, settings: { ...settingsForLease(1000), copies: 2 } };
 const namespace = "default";
 const valueBytes = 4000;
 const stepMs = 50;
+const timeoutMs = 5000;
 
-/** Narrows the primary's replication to one value per step. The result writes two per step. */
-function flood(stage: Stage): (steps: number) => ReturnType<Stage["begin"]>[] {
+function writeWithRetries(stage: Stage, to: SimNode): ReturnType<Stage["begin"]> {
+  const key = stage.value();
+  const action = { f: "set", value: key.padEnd(valueBytes, ".") } as const;
+  return stage.begin({ namespace, key, action, at: [to] });
+}
+
+/** As Redis clients write: a rejection reaches the application. */
+function writeOnce(stage: Stage, to: SimNode, writeConcern: "async" | "insync" = "async"): Asking {
+  const request = setRequest(stage.value(), ".".repeat(valueBytes), { namespace, writeConcern });
+  return send(stage, to, { kind: "data", request, epoch: 0 }, timeoutMs);
+}
+
+/** Narrows the primary's replication to one value per step. The result writes at a fixed rate. */
+function flood<Write>(
+  stage: Stage,
+  write: (stage: Stage, to: SimNode) => Write,
+): (steps: number, perStep?: number) => Write[] {
   const primary = stage.primary(0);
   const link = stage.hold({ from: primary, kind: "replication" });
   let credit = 0;
-  const write = (): ReturnType<Stage["begin"]> => {
-    const key = stage.value();
-    const action = { f: "set", value: key.padEnd(valueBytes, ".") } as const;
-    return stage.begin({ namespace, key, action, at: [primary] });
-  };
-  return (steps) =>
+  return (steps, perStep = 2) =>
     Array.from({ length: steps }).flatMap(() => {
-      const writes = [write(), write()];
+      const writes = Array.from({ length: perStep }, () => write(stage, primary));
       stage.runFor(stepMs);
       for (credit += valueBytes; credit > 0 && link.held.length > 0; link.flush(1)) {
         credit -= link.held[0]?.message.payload.length ?? 0;
@@ -35,13 +49,13 @@ const slowBackup: Directed = {
   rule: "§5 a slow backup slows asynchronous writers down, and a stalled one does not",
   knobs,
   script(stage) {
-    const run = flood(stage);
+    const run = flood(stage, writeOnce);
     run(70);
     const urgent = stage.begin({ key: "urgent", action: { f: "set", value: stage.value() } });
     const held = run(20).slice(-2);
     stage.demand(urgent.operation.ending === "ok", "I22", "an in-sync write waits for a second");
     stage.demand(stage.shard(0).inSync.length === 2, "I22", "the slow backup is out of sync");
-    const areDone = (): boolean => held.every(({ operation }) => operation.ending === "ok");
+    const areDone = (): boolean => held.every(isStored);
     stage.eventually("the held writes, once the backup stalls", areDone, 1500);
   },
 };
@@ -51,7 +65,7 @@ const throttledHandOver: Directed = {
   rule: "§5 writes that wait for a slow backup go to the next primary",
   knobs,
   script(stage) {
-    const run = flood(stage);
+    const run = flood(stage, writeWithRetries);
     const held = run(40);
     const isBackup = ({ id }: { readonly id: string }): boolean =>
       stage.shard(0).backups.some(({ node }) => node === id);
@@ -61,4 +75,27 @@ const throttledHandOver: Directed = {
   },
 };
 
-export const slowBackupScenarios: readonly Directed[] = [slowBackup, throttledHandOver];
+const outrunBackup: Directed = {
+  name: "writers-do-not-slow-down",
+  rule: "§5 no write fails for a slow backup: it leaves the in-sync set until it keeps up",
+  knobs,
+  script(stage) {
+    const run = flood(stage, writeOnce);
+    const writes = Array.from({ length: 10 }).flatMap(() => [
+      ...run(20, 3),
+      writeOnce(stage, stage.primary(0), "insync"),
+    ]);
+    run(20, 0);
+    const failed = writes.filter((write) => !isStored(write)).length;
+    stage.demand(failed === 0, "I22", `${failed} writes have failed or still wait`);
+    stage.demand(stage.shard(0).inSync.length === 1, "I22", "the backup is in sync too early");
+    run(500, 0);
+    stage.demand(stage.shard(0).inSync.length === 2, "I22", "the backup does not return");
+  },
+};
+
+export const slowBackupScenarios: readonly Directed[] = [
+  slowBackup,
+  outrunBackup,
+  throttledHandOver,
+];

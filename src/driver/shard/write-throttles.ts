@@ -1,6 +1,7 @@
 // Slows asynchronous writers down to the rate of a slow backup (PROTOCOL §5). Deletes and in-sync
 // writes wait for all earlier records of their shard, so unlimited lag would make them time out.
-// A held write has changed nothing yet, and is evaluated again when its turn comes.
+// A held write has changed nothing yet, and is evaluated again when its turn comes. None is
+// rejected: if writers do not slow down, their writes go ahead and the backup is left behind.
 
 import { DelayWindow } from "../../base/delay-window.js";
 import { hash32 } from "../../base/hash.js";
@@ -22,8 +23,10 @@ const windowBytesMin = 16 * 1024;
 const lagMsMax: Duration = 400;
 /** A throttle ends when it has not been needed for so long. */
 const calmMs: Duration = 1000;
-/** A write is rejected this long before its deadline, so that the caller learns the outcome. */
-const returnMs: Duration = 250;
+/** A write is held for this part of its timeout at most. Its response may use the slow link. */
+const heldPart = 1 / 2;
+/** In-sync writes need the rest of their time for the change of the in-sync set. */
+const outrunMs: Duration = limits.defaultDeadlineMs / 2;
 
 type Primary = {
   readonly replica: Pick<Replica, "backups" | "last" | "askForAcks">;
@@ -52,6 +55,20 @@ class Lane {
     return this.sentBytes < this.window.size;
   }
 
+  /** Moves overdue writes, and earlier ones of their keys, to the front. Returns how many. */
+  expedite(now: Instant): number {
+    const [due, others, keys] = [[] as Held[], [] as Held[], new Set<number>()];
+    for (const one of [...this.held].reverse()) {
+      const { request, call } = one;
+      if (now - call.now >= (call.deadline - call.now) * heldPart) keys.add(hashOf(request));
+      (keys.size > 0 && keys.has(hashOf(request)) ? due : others).push(one);
+    }
+    if (due.length === 0) return 0;
+    this.held.clear();
+    for (const one of [...others, ...due].reverse()) this.held.push(one);
+    return due.length;
+  }
+
   confirm(replicated: Sequence, now: Instant): void {
     for (let one = this.sent.at(0); one && one.previous < replicated; one = this.sent.at(0)) {
       this.sent.shift();
@@ -67,6 +84,8 @@ type Throttle = {
   readonly backups: NonNullable<Replica["backups"]>;
   readonly lanes: readonly [small: Lane, large: Lane];
   calmAt: Instant;
+  /** Whether writes had to go ahead without room since the backups last kept up. */
+  isOverrun: boolean;
 };
 
 /** The throttled primaries of a process. */
@@ -102,7 +121,8 @@ export class WriteThrottles {
     // ⚑ slow-backup-slows-writers
     if (backups?.lag.isSlow !== true || this.has(primary)) return;
     const lanes = [new Lane(), new Lane()] as const;
-    this.#throttles.set(primary, { primary, backups, lanes, calmAt: after(now, calmMs) });
+    const calmAt = after(now, calmMs);
+    this.#throttles.set(primary, { primary, backups, lanes, calmAt, isOverrun: false });
   }
 
   /**
@@ -124,20 +144,12 @@ export class WriteThrottles {
     if (insync && (isResumed || behind === undefined)) return false;
     const lane = behind ?? throttle.lanes[bytes < largeBytes ? 0 : 1];
     if (isResumed || (lane.held.length === 0 && lane.hasRoom)) {
+      throttle.isOverrun ||= !lane.hasRoom;
       const previous = primary.replica.last();
       lane.sent.push({ previous, bytes, ahead: lane.sentBytes, at: call.now });
       lane.sentBytes += bytes;
       primary.replica.askForAcks();
       return false;
-    }
-    const held = this.#held;
-    const used = Math.max(
-      held.count / limits.parkedRequestsMax,
-      held.bytes / limits.parkedBytesMax,
-    );
-    // Invalidations are rejected last.
-    if (used >= (insync ? 2 : 1)) {
-      return refuse(call, tooFast());
     }
     lane.held.push({ request, call });
     this.#count(lane, request, 1);
@@ -146,18 +158,21 @@ export class WriteThrottles {
     return true;
   }
 
-  /** Rejects the writes whose time is up. */
+  /** Resumes the writes that can wait no longer. */
   tick(now: Instant): void {
-    for (const { lanes } of this.#throttles.values()) {
+    for (const throttle of this.#throttles.values()) {
+      const { primary, backups, lanes } = throttle;
+      if (primary.replica.backups !== backups) continue;
+      // ⚑ outrun-backup-leaves
+      if (throttle.isOverrun && backups.lag.lagMs >= outrunMs) backups.dropSlowest(now);
+      if (lanes.every(({ hasRoom }) => hasRoom)) throttle.isOverrun = false;
       for (const lane of lanes) {
-        const isOver = ({ call }: Held): boolean =>
-          call.deadline - now <= Math.min(returnMs, now - call.now);
-        this.#reject(lane, isOver, tooFast);
+        for (let due = lane.expedite(now); due > 0; due--) this.#resume(primary, lane, now);
       }
     }
   }
 
-  /** Resumes the writes for which acknowledgements have made room. */
+  /** Resumes the writes for which there is room, and those beyond the limit of the queues. */
   settle(now: Instant): void {
     if (this.#throttles.size === 0) return;
     for (const throttle of this.#throttles.values()) {
@@ -169,7 +184,7 @@ export class WriteThrottles {
       for (const lane of lanes) {
         lane.confirm(backups.replicated, now);
         if (lane.held.length > 0 || backups.lag.isSlow) throttle.calmAt = after(now, calmMs);
-        while (lane.held.length > 0 && (lane.hasRoom || backups.lag.isStalled)) {
+        while (lane.held.length > 0 && (lane.hasRoom || backups.lag.isStalled || this.#isFull())) {
           this.#resume(primary, lane, now);
         }
       }
@@ -181,7 +196,17 @@ export class WriteThrottles {
   end(primary: Primary): void {
     const lanes = this.#throttles.get(primary)?.lanes ?? [];
     this.#throttles.delete(primary);
-    for (const lane of lanes) this.#reject(lane, () => true, primaryChanged);
+    for (const lane of lanes) {
+      for (let one = lane.held.shift(); one !== undefined; one = lane.held.shift()) {
+        this.#count(lane, one.request, -1);
+        refuse(one.call, primaryChanged());
+      }
+    }
+  }
+
+  #isFull(): boolean {
+    const { count, bytes } = this.#held;
+    return count > limits.parkedRequestsMax || bytes > limits.parkedBytesMax;
   }
 
   #resume(primary: Primary, lane: Lane, now: Instant): void {
@@ -195,22 +220,10 @@ export class WriteThrottles {
     if (!isTaken) refuse(call, primaryChanged());
   }
 
-  #reject(lane: Lane, isOver: (held: Held) => boolean, errorOf: () => CacheError): void {
-    const all = [...lane.held];
-    const over = all.filter(isOver);
-    if (over.length === 0) return;
-    // A response may cause the next write at once, so the queue must be in order by then.
-    lane.held.clear();
-    for (const one of all) if (!isOver(one)) lane.held.push(one);
-    for (const { request } of over) this.#count(lane, request, -1);
-    const error = errorOf();
-    for (const { call } of over) refuse(call, error);
-  }
-
   #count({ keys }: Lane, request: MutationRequest, sign: 1 | -1): void {
     this.#held.count += sign;
     this.#held.bytes += sign * bytesOf(request);
-    const hash = "key" in request ? hash32(request.key) : 0;
+    const hash = hashOf(request);
     const count = (keys.get(hash) ?? 0) + sign;
     if (count > 0) keys.set(hash, count);
     else keys.delete(hash);
@@ -221,9 +234,8 @@ function bytesOf(request: MutationRequest): number {
   return valueBytesOf(request) + recordBytes;
 }
 
-function tooFast(): CacheError {
-  const text = "writes arrive faster than this shard's backup receives them; retry later";
-  return new CacheError("OVERLOADED", text);
+function hashOf(request: MutationRequest): number {
+  return "key" in request ? hash32(request.key) : 0;
 }
 
 function primaryChanged(): CacheError {
