@@ -1,7 +1,8 @@
 // Evaluates vitest's JSON results. `--failed FILE` prints the test files that may run a second time,
 // one per line. `STEPS NAME…` lists the failed steps in the file STEPS and all failed tests, prints
 // "N passed, N failed" for the named runs, and exits with 1 if anything failed. A test that was
-// skipped, and ran nowhere else, counts as failed unless it is listed below.
+// skipped, and ran nowhere else, counts as failed unless it is listed below. After
+// `--partial`, the results are those of only some jobs, so skips do not count.
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
 
@@ -89,7 +90,8 @@ if (process.argv[2] === "--failed") {
     for (const { name } of failed) console.log(relative(process.cwd(), name));
   }
 } else {
-  const [stepsFile, ...names] = process.argv.slice(2);
+  const isPartial = process.argv[2] === "--partial";
+  const [stepsFile, ...names] = process.argv.slice(isPartial ? 3 : 2);
   const steps = readFileSync(stepsFile, "utf8").split("\n").filter(Boolean);
   const runs = new Map(names.map((name) => [basename(name), filesOfRun(name)]));
   // Another failed step may be a run too: one that repeats tests, whose passes do not count.
@@ -100,11 +102,13 @@ if (process.argv[2] === "--failed") {
     if (files === undefined) return runs.has(name) ? `${name}: no results` : name;
     return steps.includes(name) ? `${name}: an error outside of any test` : [];
   });
-  failures.push(...unexpectedSkips(dirname(stepsFile)).map((test) => `skipped: ${test}`));
+  const skips = isPartial ? [] : unexpectedSkips(dirname(stepsFile));
+  failures.push(...skips.map((test) => `skipped: ${test}`));
   for (const failure of failures) console.log(`FAILED ${failure}`);
   const files = [...runs.values()].flatMap((run) => run ?? []);
   const passed = files.reduce((sum, file) => sum + passesOf(file), 0);
   const failed = failures.length;
   console.log(`${passed} passed, ${failed} failed`);
-  process.exitCode = failed === 0 && passed > 0 ? 0 : 1;
+  const hasRun = passed > 0 || (isPartial && names.length === 0);
+  process.exitCode = failed === 0 && hasRun ? 0 : 1;
 }

@@ -1,6 +1,8 @@
 // The last line of continuous integration: no failure may get lost on the way to it.
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { expect, it } from "vitest";
-import { makeScratch } from "./scratch.js";
+import { home, makeScratch } from "./scratch.js";
 
 type Files = Readonly<Record<string, readonly string[]>>;
 
@@ -35,6 +37,20 @@ it.each(["skipped", "pending", "todo"])("fails a %s test unless another run has 
   const runs = { short, long: { b: [status] } };
   expect(summary([], runs)).toBe("FAILED skipped: b > test 0\n2 passed, 1 failed, exit 1");
   expect(summary([], { ...runs, repeat: { b: ["passed"] } })).toBe("2 passed, 0 failed, exit 0");
+});
+
+it("accepts skips and jobs without tests in a partial run, but no missing results", () => {
+  using tree = makeScratch();
+  tree.write({ steps: "", "short.json": resultsOf({ a: ["passed", "skipped"] }) });
+  const statusOf = (...names: string[]) =>
+    tree.node("scripts/summarize.mjs", "--partial", "steps", ...names).status;
+  expect([statusOf("short"), statusOf(), statusOf("short", "long")]).toEqual([0, 0, 1]);
+});
+
+it("has every job of .ci/run in the workflow", () => {
+  const read = (path: string) => readFileSync(join(home, path), "utf8");
+  const jobs = /^all_jobs=\((.+)\)$/m.exec(read(".ci/run"))?.[1]?.split(" ");
+  expect(read(".github/workflows/ci.yml")).toContain(`job: [${jobs?.join(", ")}]`);
 });
 
 it("forgives a file that passes at its second run, and names it", () => {
