@@ -1,6 +1,6 @@
 // Computes the cache key and invalidation tags of a query, or the reason why it cannot be cached.
 
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import {
   type FollowedTable,
   pausedReason,
@@ -77,7 +77,7 @@ export function planOf(kind: string, query: ReadQuery, given: Circumstances): Pl
   }
   return {
     database: facts.database,
-    key: `${tables[0] ?? "none"} ${createHash("sha256").update(text).digest("base64url")}`,
+    key: `${tables[0] ?? "none"} ${hash("sha256", text, "base64url")}`,
     tags,
     tables,
     paused: paused[0],

@@ -71,19 +71,27 @@ async function change(shop: Shop, isOver: () => boolean, reads: () => number): P
 export async function delayP99(shop: Shop, samples: number): Promise<number> {
   const client = await shop.postgres.connect();
   const times: number[] = [];
+  /** The other samples also wait until PostgreSQL flushes what it logged after the commit. */
+  const flushed: number[] = [];
   const isOver = () => times.length >= samples;
   const reading = readAtPace(shop, calmPauseMs, isOver);
   while (!isOver()) {
     await client.query(smallChange);
     const doneAt = performance.now();
-    const { rows } = await client.query("SELECT pg_current_wal_insert_lsn()::text AS at");
+    const { rows } =
+      await client.query(`SELECT at::text, at <= pg_current_wal_flush_lsn() AS flushed
+      FROM pg_current_wal_insert_lsn() at`);
     await shop.invalidated(rows[0]?.at, 2);
     times.push(performance.now() - doneAt);
+    if (rows[0]?.flushed) flushed.push(performance.now() - doneAt);
     await delay(100);
   }
   await Promise.all([reading, client.end()]);
   const p99 = rounded(quantile(times, 0.99));
   say(`a change is invalidated in ${rounded(quantile(times, 0.5))} ms, p99 ${p99}`);
+  say(
+    `p99 ${rounded(quantile(flushed, 0.99))} in the ${flushed.length} samples with a flushed WAL`,
+  );
   return p99;
 }
 
