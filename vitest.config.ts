@@ -68,7 +68,7 @@ const shared = {
 const engineOptions = ["--max-semi-space-size=32"];
 
 const longestFiles =
-  /\/test\/(?:integration\/|server\/local-cluster|simulation\/(?:live-|swarm|directed))/;
+  /\/test\/(?:integration\/|compat\/stores|server\/local-cluster|simulation\/(?:live-|swarm|directed))/;
 
 /**
  * Begins with the files that wait, and in each project with the longest, so that none of them is

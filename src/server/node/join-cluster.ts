@@ -51,6 +51,7 @@ type SearchResult =
 export async function joined(
   config: NodeConfig,
   say: (line: string) => void = () => undefined,
+  timeoutMs = patienceMs,
 ): Promise<NodeConfig> {
   const { data, id, founders } = config;
   const isFounder = founders.some((one) => one.id === id);
@@ -86,7 +87,7 @@ export async function joined(
       const voters = readVoters(file);
       return { ...config, join: addresses.join(","), voters, founders: [] };
     }
-    if (config.join !== undefined && waitedMs >= patienceMs[kind]) {
+    if (config.join !== undefined && waitedMs >= timeoutMs[kind]) {
       throw givenUp(kind, config.join, what);
     }
     room.reason = `is waiting to join: ${what}`;
