@@ -26,7 +26,7 @@ const longFiles = {
     "test/import/**/*.test.ts",
     "test/deployment/releases.test.ts",
     "test/queues/**/*.test.ts",
-    "test/link/link-worker.test.ts",
+    "test/link/{link-worker,region-failover}.test.ts",
     "test/server/{documented-fields,local-cluster,processes,reload}.test.ts",
     "test/redis/{like-redis,large-steps,rejected-requests,request-paths}.test.ts",
     "test/sdk/{reconnect,unreachable-addresses}.test.ts",

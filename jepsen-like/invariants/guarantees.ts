@@ -60,6 +60,8 @@ export const guarantees: Readonly<Record<InvariantName, string>> = {
   I51: "a link has a gap only where entries were lost, and a gap spares unevictable items",
   I52: "links fall silent, and a partition delays only its own",
   I53: "only an operator deletes a journal that may have writes which its shard lacks",
+  I54: "a client that switches clusters reads no value that it has replaced or invalidated",
+  I55: "a client leaves only an unavailable cluster, and returns behind a barrier",
 };
 
 /** undefined if the name is that of an error or of the harness. */

@@ -20,6 +20,7 @@ import { overloadMutants } from "./catalogue-overload.js";
 import { plainMutants } from "./catalogue-plain.js";
 import { raftMutants } from "./catalogue-raft.js";
 import { redisMutants } from "./catalogue-redis.js";
+import { regionFailoverMutants } from "./catalogue-region-failover.js";
 import { regionMutants } from "./catalogue-regions.js";
 import { replicationMutants } from "./catalogue-replication.js";
 import { requestMutants } from "./catalogue-requests.js";
@@ -55,6 +56,7 @@ export const catalogue: readonly Mutant[] = [
   ...loadMutants,
   ...originMutants,
   ...linkMutants,
+  ...regionFailoverMutants,
   ...writeBehindMutants,
   ...controlPlaneMutants,
   ...upgradeMutants,

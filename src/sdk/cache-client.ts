@@ -20,6 +20,8 @@ import { UnderWay } from "./call/under-way.js";
 import { VerifiedPool } from "./call/verified-pool.js";
 import { bytes, type Codec } from "./codec.js";
 import { type ClientEvents, Events } from "./events.js";
+import { type ClientParts, namespaceClient } from "./failover/failover-namespace.js";
+import { RegionFailover } from "./failover/region-failover.js";
 import {
   checkInvalidateOptions,
   type InvalidateOptions,
@@ -38,13 +40,17 @@ import { HotKeys, hotTickMs } from "./near/hot-keys.js";
 import { KeyWatches } from "./near/key-watches.js";
 import { NearCache, type NearSettings, type NearStats, nearTickMs } from "./near/near-cache.js";
 import { nearConnections } from "./near/near-connection.js";
-import { type ClientSettings, type ConnectOptions, resolveOptions } from "./options.js";
+import {
+  type ClientSettings,
+  type ConnectOptions,
+  fallbackOptions,
+  resolveOptions,
+} from "./options.js";
 import type { Receipt } from "./receipt.js";
 import { Session } from "./session.js";
 import { sharedClient, sharedName } from "./shared-clients.js";
 import { CallWatch } from "./telemetry/call-watch.js";
 import { Telemetry } from "./telemetry/telemetry.js";
-import { WatchedNamespace, type WatchedParts } from "./telemetry/watched-namespace.js";
 
 const turn = new Turn();
 const now = (): number => turn.now();
@@ -128,7 +134,10 @@ export class CacheClient implements AsyncDisposable {
   /** The cluster that the sequence numbers of this client's own writes belong to. */
   #clusterId = "";
   readonly #streams: NodeStreams;
-  readonly #parts: WatchedParts;
+  readonly #parts: ClientParts;
+  /** The clients of the `fallback` clusters. */
+  readonly #fallbacks: readonly CacheClient[];
+  #isClosed = false;
   readonly #near: NearCache | undefined;
   readonly #hot: HotKeys;
   readonly #watches: KeyWatches;
@@ -145,16 +154,10 @@ export class CacheClient implements AsyncDisposable {
   constructor(options: ConnectOptions = {}) {
     const settings = resolveOptions(options);
     this.#settings = settings;
+    this.#fallbacks = fallbackOptions(options).map((one) => new CacheClient(one));
     const telemetry = settings.telemetry && new Telemetry(settings.telemetry);
     this.#dialing = dialingOf(settings);
-    const channels = new ChannelPool({
-      trace: telemetry && (() => telemetry.current?.trace),
-      health: this.#health,
-      now,
-      isMember: (address) => this.#present.size === 0 || this.#present.has(address),
-      ...this.#dialing,
-    });
-    const pool = this.#verified(channels, this.#health);
+    const pool = this.#verified(this.#channels(telemetry), this.#health);
     this.#pool = pool;
     const router = new Router(settings.endpoints, this.#health, settings);
     const topology = new TopologyWatcher({ pool, router, backoff: slowBackoff, now, sleep });
@@ -187,7 +190,7 @@ export class CacheClient implements AsyncDisposable {
     const onRegion = (region: string) => router.moveTo(region);
     this.#measured = new MeasuredRegion({ pool, now, configured: settings.region, onRegion });
     const shared = { pool, router, settings, now, sleep, reachability };
-    this.#parts = {
+    const parts: ClientParts = {
       router,
       settings,
       now,
@@ -209,6 +212,37 @@ export class CacheClient implements AsyncDisposable {
       keys: new KeyScanner({ ...shared, backoff: slowBackoff }),
     };
     this.admin = new AdminClient({ ...shared, backoff: slowBackoff });
+    this.#parts = { failover: this.#failoverOf(parts, telemetry), ...parts };
+  }
+
+  #channels(telemetry: Telemetry | undefined): ChannelPool {
+    return new ChannelPool({
+      trace: telemetry && (() => telemetry.current?.trace),
+      health: this.#health,
+      now,
+      isMember: (address) => this.#present.size === 0 || this.#present.has(address),
+      ...this.#dialing,
+    });
+  }
+
+  #failoverOf(own: ClientParts, telemetry: Telemetry | undefined): RegionFailover | undefined {
+    if (this.#fallbacks.length === 0) return undefined;
+    const clusters = [this, ...this.#fallbacks].map((client: CacheClient) => ({
+      parts: client === this ? own : { ...client.#parts, events: this.#events },
+      pool: client.#pool,
+      health: client.#health,
+      admin: client.admin,
+      open: (timeoutMs: number) => client.#open(client.#topology.fetch(timeoutMs)),
+    }));
+    const use = (active: number): void => {
+      for (const [at, client] of this.#fallbacks.entries()) client.#near?.pause(at + 1 !== active);
+    };
+    use(0);
+    return new RegionFailover(clusters, ({ from, to, reason }) => {
+      use(to);
+      telemetry?.switched(to, reason);
+      this.#events.emit("failover", { from, to, reason });
+    });
   }
 
   /**
@@ -219,10 +253,16 @@ export class CacheClient implements AsyncDisposable {
    */
   async start({ retry = true }: { readonly retry?: boolean | undefined } = {}): Promise<void> {
     const { timeoutMs } = this.#settings;
-    await (retry ? this.#topology.await(timeoutMs) : this.#topology.fetch(timeoutMs));
+    const fetching = retry ? this.#topology.await(timeoutMs) : this.#topology.fetch(timeoutMs);
+    const opening = this.#open(fetching);
+    await (this.#parts.failover?.start(opening) ?? opening);
+  }
+
+  async #open(fetching: Promise<void>): Promise<void> {
+    await fetching;
     this.#topology.watch();
     const near = this.#near;
-    if (near === undefined) return;
+    if (near === undefined || this.#nearTicks !== undefined || this.#isClosed) return;
     near.settle();
     this.#nearTicks = setInterval(() => near.tick(), nearTickMs);
     this.#nearTicks.unref();
@@ -323,7 +363,12 @@ export class CacheClient implements AsyncDisposable {
 
   /** The near cache's statistics; undefined if the near cache is disabled. */
   get near(): NearStats | undefined {
-    return this.#near?.stats();
+    return (this.#fallbacks[this.activeCluster - 1] ?? this).#near?.stats();
+  }
+
+  /** The cluster that serves linked namespaces: 0 is the client's own, 1 the first `fallback`. */
+  get activeCluster(): number {
+    return this.#parts.failover?.active ?? 0;
   }
 
   /** The configured endpoints, from the options or the environment. */
@@ -358,8 +403,8 @@ export class CacheClient implements AsyncDisposable {
     options?: { readonly codec: Codec<Value> },
   ): NamespaceClient<Value> | NamespaceClient<Uint8Array> {
     // JavaScript callers may pass options without a codec.
-    if (options?.codec === undefined) return new WatchedNamespace(name, bytes, this.#parts);
-    return new WatchedNamespace(name, options.codec, this.#parts);
+    if (options?.codec === undefined) return namespaceClient(name, bytes, this.#parts);
+    return namespaceClient(name, options.codec, this.#parts);
   }
 
   /**
@@ -375,14 +420,19 @@ export class CacheClient implements AsyncDisposable {
     const deadline = now() + timeoutMs;
     const guard = { reachability: this.#reachability, now, sleep };
     const ask = () => this.admin.namespaces({ timeoutMs, signal });
-    const namespaces = tags.length === 0 ? [] : await unlessDown(guard, signal, ask);
-    return inEach(
-      namespaces.map(({ name }) => name),
-      (name) => {
-        const left = Math.max(1, deadline - now());
-        return this.namespace(name).invalidateTags(tags, { ...options, timeoutMs: left });
-      },
-    );
+    const invalidate = (name: string): Promise<Receipt> => {
+      const left = Math.max(1, deadline - now());
+      return this.namespace(name).invalidateTags(tags, { ...options, timeoutMs: left });
+    };
+    const linked = this.#parts.failover?.linked ?? [];
+    const inOthers = async (): Promise<Receipt> => {
+      const namespaces = tags.length === 0 ? [] : await unlessDown(guard, signal, ask);
+      const others = namespaces.map(({ name }) => name).filter((name) => !linked.includes(name));
+      return inEach(others, invalidate);
+    };
+    if (linked.length === 0) return inOthers();
+    // Linked namespaces must not depend on the client's own cluster.
+    return inEach([inOthers, () => inEach(linked, invalidate)], (run) => run());
   }
 
   /**
@@ -402,7 +452,9 @@ export class CacheClient implements AsyncDisposable {
     return this.#underWay.end()?.then(() => this.#end()) ?? this.#end();
   }
 
-  #end(): Promise<void> {
+  async #end(): Promise<void> {
+    this.#isClosed = true;
+    this.#parts.failover?.close();
     clearInterval(this.#nearTicks);
     this.#near?.close();
     clearInterval(this.#hotTicks);
@@ -412,7 +464,7 @@ export class CacheClient implements AsyncDisposable {
     this.#topology.close();
     this.#streams.close();
     this.#pool.close();
-    return Promise.resolve();
+    await Promise.all(this.#fallbacks.map((client) => client.close()));
   }
 
   /** Calls {@link close}; supports `await using`. */

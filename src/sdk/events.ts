@@ -10,6 +10,15 @@ export type ClientEvents = {
   readonly topology: { readonly map: ClusterMap };
   /** A node is unresponsive or unreachable. The client prefers other nodes for a while. */
   readonly suspect: { readonly address: string };
+  /**
+   * Linked namespaces have moved to another cluster, because the last one is `unavailable` or a
+   * preferred one has `recovered`. 0 is the client's own cluster, 1 the first `fallback`.
+   */
+  readonly failover: {
+    readonly from: number;
+    readonly to: number;
+    readonly reason: "unavailable" | "recovered";
+  };
   /** An application call has finished, successfully or not. */
   readonly call: {
     readonly operation: string;
@@ -77,6 +86,7 @@ export class Events {
     retry: new Set(),
     hotKey: new Set(),
     loadTrouble: new Set(),
+    failover: new Set(),
   };
 
   /** Calls `listener` for every event of this name until the returned function is called. */

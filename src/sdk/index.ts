@@ -83,7 +83,13 @@ export type {
   TouchResult,
 } from "./namespace-client.js";
 export type { NearStats } from "./near/near-cache.js";
-export { type ConnectOptions, defaultEndpoints, isEndpoint, type NearOptions } from "./options.js";
+export {
+  type ConnectOptions,
+  defaultEndpoints,
+  type FallbackOptions,
+  isEndpoint,
+  type NearOptions,
+} from "./options.js";
 export type {
   IncomingLinkView,
   InvalidationTrace,

@@ -206,9 +206,9 @@ export class Invalidator {
  * has nothing to invalidate.
  * @throws {CacheError} the first error; INDETERMINATE when other namespaces are invalidated already
  */
-export async function inEach(
-  namespaces: readonly string[],
-  invalidate: (namespace: string) => Promise<Receipt>,
+export async function inEach<Namespace>(
+  namespaces: readonly Namespace[],
+  invalidate: (namespace: Namespace) => Promise<Receipt>,
 ): Promise<Receipt> {
   const waiting = namespaces.values();
   const receipts: Receipt[] = [];

@@ -9,6 +9,7 @@ import { limits } from "../model/limits.js";
 import { namespaceNameProblem } from "../model/namespace-schema.js";
 import { parseSize } from "../model/quantity.js";
 import type { SecuritySettings } from "./call/secure-channel.js";
+import { fallbacksMax } from "./failover/cluster-marks.js";
 import type { NearSettings } from "./near/near-cache.js";
 import { type SecurityOptions, securityOf } from "./security-options.js";
 import type { OpenTelemetry } from "./telemetry/open-telemetry.js";
@@ -34,6 +35,14 @@ export type NearOptions = {
   readonly namespaces?: readonly string[] | undefined;
 };
 
+/** A linked cluster in another region. Omitted options are those of the client's own cluster. */
+export type FallbackOptions = SecurityOptions & {
+  /** Seed nodes, each "host:port". */
+  readonly endpoints: readonly string[];
+  /** Connects only to `endpoints`, such as a load balancer. */
+  readonly endpointsOnly?: boolean | undefined;
+};
+
 /** Options of `connect`. */
 export type ConnectOptions = SecurityOptions & {
   /**
@@ -46,6 +55,11 @@ export type ConnectOptions = SecurityOptions & {
    * port forwarding and mapped ports. Default: `HOLDFAST_ENDPOINTS_ONLY`, or false.
    */
   readonly endpointsOnly?: boolean | undefined;
+  /**
+   * Up to six linked clusters, in order of preference, that serve linked namespaces while the
+   * client's own cluster is unavailable. Default: none.
+   */
+  readonly fallback?: readonly FallbackOptions[] | undefined;
   /** The client's region. Default: in a multi-region cluster, the one with the lowest latency. */
   readonly region?: string | undefined;
   /**
@@ -97,6 +111,7 @@ export type ConnectOptions = SecurityOptions & {
 const connectNames: Names<ConnectOptions> = {
   endpoints: true,
   endpointsOnly: true,
+  fallback: true,
   region: true,
   zone: true,
   timeoutMs: true,
@@ -180,6 +195,40 @@ export function resolveOptions(options: ConnectOptions): ClientSettings {
     telemetry: checkedTelemetry(options.telemetry),
     security: securityOf(options, process.env),
   };
+}
+
+const fallbackNames: Names<FallbackOptions> = {
+  endpoints: true,
+  endpointsOnly: true,
+  tls: true,
+  token: true,
+};
+
+/**
+ * The options of the client of each fallback cluster.
+ * @throws {CacheError} INVALID_ARGUMENT when `fallback` is malformed
+ */
+export function fallbackOptions({ fallback = [], ...own }: ConnectOptions): ConnectOptions[] {
+  if (!Array.isArray(fallback) || fallback.some((one) => !Array.isArray(one?.endpoints))) {
+    throw invalid(`fallback must be an array such as [{ endpoints: ["host:7401"] }]`);
+  }
+  if (fallback.length > fallbacksMax) {
+    throw invalid(`fallback may name at most ${fallbacksMax} clusters, not ${fallback.length}`);
+  }
+  return fallback.map((one: FallbackOptions, at) => {
+    warnOfOptions("fallback", one, fallbackNames);
+    const { endpoints, endpointsOnly = own.endpointsOnly, tls = own.tls } = one;
+    // A token needs TLS, and would override the user of the entry's certificate.
+    const takesNoToken = one.tls === false || (one.tls !== true && one.tls?.cert !== undefined);
+    const token = one.token ?? (takesNoToken ? undefined : own.token);
+    const options = { ...own, endpoints, endpointsOnly, tls, token };
+    try {
+      resolveOptions(options);
+    } catch (error) {
+      throw invalid(`fallback[${at}]: ${(error as Error).message}`);
+    }
+    return options;
+  });
 }
 
 function nearSettings(options: NearOptions): NearSettings {

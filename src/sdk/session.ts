@@ -5,13 +5,13 @@ import { DecodeError } from "../base/binary.js";
 import { CacheError } from "../model/cache-error.js";
 import { SessionToken } from "../model/session-token.js";
 import { bytes, type Codec } from "./codec.js";
+import { type ClientParts, namespaceClient } from "./failover/failover-namespace.js";
 import { SeenSlots } from "./map/seen-slots.js";
 import type { NamespaceClient } from "./namespace-client.js";
-import { WatchedNamespace, type WatchedParts } from "./telemetry/watched-namespace.js";
 
 /** Read-your-writes and monotonic reads for one user. Created by `CacheClient.session`. */
 export class Session {
-  readonly #parts: WatchedParts;
+  readonly #parts: ClientParts;
   readonly #seen: SeenSlots;
 
   /**
@@ -19,7 +19,7 @@ export class Session {
    * @internal
    * @throws {CacheError} INVALID_ARGUMENT when the token is malformed
    */
-  constructor(parts: WatchedParts, token: string | undefined) {
+  constructor(parts: ClientParts, token: string | undefined) {
     this.#parts = parts;
     this.#seen = new SeenSlots(
       tokenOf(token ?? ""),
@@ -44,8 +44,8 @@ export class Session {
     name: string,
     options?: { readonly codec: Codec<Value> },
   ): NamespaceClient<Value> | NamespaceClient<Uint8Array> {
-    if (options === undefined) return new WatchedNamespace(name, bytes, this.#parts, this.#seen);
-    return new WatchedNamespace(name, options.codec, this.#parts, this.#seen);
+    if (options === undefined) return namespaceClient(name, bytes, this.#parts, this.#seen);
+    return namespaceClient(name, options.codec, this.#parts, this.#seen);
   }
 }
 

@@ -23,7 +23,8 @@ export function sharedName({ shared, ...options }: ConnectOptions): string | und
   // In tests, several clients often stand for several processes.
   if (!(shared ?? process.env["NODE_ENV"] !== "test")) return undefined;
   // Two functions with the same text may return the tokens of different users.
-  if (typeof options.token === "function") return undefined;
+  const clusters = [options, options.fallback].flat();
+  if (clusters.some((one) => typeof one?.token === "function")) return undefined;
   const telemetry = options.telemetry !== undefined;
   const entries = Object.entries({ ...options, telemetry });
   const sorted = entries.sort(([one], [other]) => (one < other ? -1 : 1));

@@ -14,6 +14,7 @@ import {
 import { type Cache, connect } from "../../src/sdk/index.js";
 import { FakeCache } from "../../src/sdk/testing.js";
 import { eventually } from "../eventually.js";
+import { type LinkedPair, startLinkedPair } from "../link/linked-pair.js";
 import { type OneNode, startOneNode } from "../server/one-node.js";
 
 const folder = mkdtempSync(join(tmpdir(), "holdfast-next-"));
@@ -338,7 +339,7 @@ describe("a page from the build", () => {
       writeFileSync(join(build, `app/post.${suffix}`), text);
       utimesSync(join(build, `app/post.${suffix}`), anHourAgo, anHourAgo);
     }
-    return { cache, instance: () => routes(cache, build, "APP_PAGE") };
+    return { cache, instance: (of: Cache = cache) => routes(of, build, "APP_PAGE") };
   }
 
   it("is served, whatever was revalidated before the build", async () => {
@@ -379,6 +380,42 @@ describe("a page from the build", () => {
     expect((await instance().visit("/post")).body).toBe("new");
     await cache.invalidateTags(["other"]);
     expect(await stateOf(instance(), "/post")).toBe("miss");
+  });
+
+  describe("in linked regions", () => {
+    let pair: LinkedPair;
+    beforeAll(async () => {
+      pair = await startLinkedPair({ default: { link: "writes" } });
+    });
+    afterAll(() => pair[Symbol.asyncDispose]());
+
+    it("is served in both, and does not return when the adapter's records expire", async () => {
+      const { instance } = start();
+      const [eu, us] = [instance(pair.eu), instance(pair.us)];
+      for (const one of [eu, us, eu]) {
+        expect(await stateOf(one, "/post")).toBe("fresh");
+        await pair.delivered();
+      }
+      await eu.revalidate(["tag-1"]);
+      await pair.delivered();
+      for (const cache of [pair.eu, pair.us]) {
+        const items = itemsOf(cache);
+        for await (const key of items.keys()) await items.invalidateKeys([key], { local: true });
+        expect(await stateOf(instance(cache), "/post")).toBe("miss");
+      }
+    });
+
+    it("keeps a region's revalidation record, unless another's expires sooner", async () => {
+      const [eu, us] = [functions(pair.eu), functions(pair.us)];
+      await (await us.visit("key")).store("old", ["first", "second"]);
+      for (const one of [us, eu]) await one.revalidate(["first"], { expire: day });
+      await pair.delivered();
+      expect(await stateOf(us)).toBe("stale");
+      await us.revalidate(["second"], { expire: day });
+      await eu.revalidate(["first"], { expire: 1 });
+      await pair.delivered();
+      expect(await stateOf(us)).toBe("miss");
+    });
   });
 
   it("does not return when a new instance replaces the lost stamp", async () => {

@@ -37,6 +37,7 @@ import { queueFailureScenarios } from "./queue-failures.js";
 import { raftScenarios } from "./raft-scenarios.js";
 import { recoveryScenarios } from "./recoveries.js";
 import { redisScenarios } from "./redis.js";
+import { regionFailoverScenarios } from "./region-failover.js";
 import { regionScenarios } from "./regions.js";
 import { removalScenarios } from "./removals.js";
 import { copyScenarios } from "./replication-copies.js";
@@ -102,6 +103,7 @@ export const directedScenarios: readonly Directed[] = [
   ...regionScenarios,
   ...homeMoveScenarios,
   ...linkScenarios,
+  ...regionFailoverScenarios,
   ...whatFailsScenarios,
   ...stepScenarios,
   ...longStepScenarios,

@@ -34,9 +34,14 @@ export class Fallback {
   /** How often the cache has worked so far. */
   successes = 0;
   /** By namespace, with what the nodes told of its origin. */
-  readonly #paces = new Map<string, OriginPace>();
+  readonly #paces: Map<string, OriginPace>;
   readonly #pausing = new Set<Pausing>();
   readonly #scouts = new Map<string, SharedByKey<Promise<unknown>>>();
+
+  /** @param sibling shares its rate limits with this one */
+  constructor(sibling?: Fallback) {
+    this.#paces = sibling === undefined ? new Map() : sibling.#paces;
+  }
 
   /** Whether loads bypass the cache because of recent failures. */
   get isOpen(): boolean {

@@ -448,7 +448,7 @@ function rethrow(error: unknown): never {
 }
 
 /** The key as the caller gave it, or its copy if its bytes have changed since. */
-function unchanged<Name extends Key>(given: Name | undefined, copy: Name): Name {
+export function unchanged<Name extends Key>(given: Name | undefined, copy: Name): Name {
   if (given === undefined || typeof given === "string" || typeof copy === "string") return copy;
   return Buffer.compare(given, copy) === 0 ? given : copy;
 }

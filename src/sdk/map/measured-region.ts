@@ -14,7 +14,7 @@ export type MeasuredRegionParts = {
 };
 
 /** The health check of gRPC: every node answers it at once, whatever its release. */
-const healthCheck = {
+export const healthCheck = {
   path: "/grpc.health.v1.Health/Check",
   requestSerialize: (): Buffer => Buffer.alloc(0),
   requestDeserialize: (): object => ({}),

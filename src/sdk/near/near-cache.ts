@@ -40,19 +40,31 @@ const driftShare = 0.99;
 export class NearCache {
   readonly table: NearTable;
   readonly #parts: NearCacheParts;
-  readonly #follower: InvalidationFollower;
+  /** undefined while it is paused. */
+  #follower: InvalidationFollower | undefined;
   #hits = 0;
   #misses = 0;
 
   constructor(parts: NearCacheParts) {
     this.#parts = parts;
-    const { settings, clientId, ...shared } = parts;
-    this.table = new NearTable(settings.maxBytes);
-    this.#follower = new InvalidationFollower({
+    this.table = new NearTable(parts.settings.maxBytes);
+    this.pause(false);
+  }
+
+  /** A paused near cache has no streams and serves nothing. */
+  pause(isPaused: boolean): void {
+    if (isPaused) {
+      this.#follower?.close();
+      this.#follower = undefined;
+      this.table.forgetAll();
+      return;
+    }
+    const { settings, clientId, ...shared } = this.#parts;
+    this.#follower ??= new InvalidationFollower({
       ...shared,
       consumer: this.table,
       stalenessMs: settings.maxStalenessMs * driftShare,
-      reconnectMs: parts.follows === undefined ? 0 : partialReconnectMs,
+      reconnectMs: shared.follows === undefined ? 0 : partialReconnectMs,
       greeting: { clientId, namespaces: [...settings.namespaces] },
     });
   }
@@ -95,16 +107,16 @@ export class NearCache {
 
   /** Call after every change of the map. */
   settle(): void {
-    this.#follower.settle();
+    this.#follower?.settle();
   }
 
   /** Call every {@link nearTickMs}. */
   tick(): void {
-    this.#follower.tick();
+    this.#follower?.tick();
   }
 
   /** Ends all streams. Cached values may be used for at most one more second. */
   close(): void {
-    this.#follower.close();
+    this.#follower?.close();
   }
 }

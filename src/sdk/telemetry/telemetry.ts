@@ -73,6 +73,7 @@ export class Telemetry {
   readonly #tracer: ReturnType<OpenTelemetry["trace"]["getTracer"]>;
   readonly #durations: { record(value: number, attributes?: Attributes): void };
   readonly #reads: { add(value: number, attributes?: Attributes): void };
+  readonly #switches: { add(value: number, attributes?: Attributes): void };
 
   constructor(api: OpenTelemetry) {
     this.#api = api;
@@ -87,6 +88,14 @@ export class Telemetry {
       description: "Keys read, by hit or miss.",
       unit: "{key}",
     });
+    this.#switches = meter.createCounter("holdfast.client.failovers", {
+      description: "Switches between linked clusters, by destination and reason.",
+      unit: "{switch}",
+    });
+  }
+
+  switched(to: number, reason: string): void {
+    this.#switches.add(1, { "holdfast.cluster": to, "holdfast.reason": reason });
   }
 
   /** Runs a call within a span of its own. Call `end` once when its promise has settled. */

@@ -21,9 +21,11 @@ import type { Receipt } from "../receipt.js";
 import type { SetOptions, WriteOptions } from "../set-fields.js";
 import type { CallWatch } from "./call-watch.js";
 
-const one = (value: unknown): number => (value === undefined ? 0 : 1);
-const hitsOf = ({ status }: { readonly status: string }): number => (status === "HIT" ? 1 : 0);
-const many = (values: readonly unknown[]): number =>
+/** The hits in the results of reads. */
+export const one = (value: unknown): number => (value === undefined ? 0 : 1);
+export const hitsOf = ({ status }: { readonly status: string }): number =>
+  status === "HIT" ? 1 : 0;
+export const many = (values: readonly unknown[]): number =>
   values.reduce<number>((sum, value) => sum + one(value), 0);
 
 /** The length of a list, which the call itself checks. */

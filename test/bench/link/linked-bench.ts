@@ -48,7 +48,7 @@ export class LinkedBench implements AsyncDisposable {
   readonly unlinked: BenchCluster;
   readonly primary: OwnPostgres;
   readonly standby: OwnPostgres;
-  readonly #proxies: { from: Region; to: Region; proxy: LinkProxy }[] = [];
+  readonly #proxies: { from: Region; to: Region; proxy: LinkProxy; port: number }[] = [];
   readonly #workers = new Map<Region, ChildProcess>();
 
   private constructor(clusters: BenchCluster[], primary: OwnPostgres, standby: OwnPostgres) {
@@ -86,7 +86,7 @@ export class LinkedBench implements AsyncDisposable {
       for (const address of to.cluster.addresses) {
         const port = firstPort + this.#proxies.length;
         const proxy = await LinkProxy.listen(port, Number(address.split(":")[1]));
-        this.#proxies.push({ from, to, proxy });
+        this.#proxies.push({ from, to, proxy, port });
         endpoints.push(`127.0.0.1:${port}`);
       }
       targets[to.name] = {
@@ -115,11 +115,19 @@ export class LinkedBench implements AsyncDisposable {
     if (worker?.kill("SIGKILL")) await once(worker, "exit");
   }
 
-  /** Cuts the links from and to a region, and restores all others. */
-  partition(region: Region | undefined): void {
+  /** The addresses at which one region reaches another's nodes. */
+  route(from: Region, to: Region): string[] {
+    const proxies = this.#proxies.filter((one) => one.from === from && one.to === to);
+    return proxies.map(({ port }) => `127.0.0.1:${port}`);
+  }
+
+  /** Cuts the links from and to a region, and restores all others, by default with their delay. */
+  partition(region: Region | undefined, delayMs?: number): void {
     for (const { from, to, proxy } of this.#proxies) {
       const isCut = from === region || to === region;
-      proxy.setShape(isCut ? { kind: "cut" } : { kind: "delay", delayMs: oneWayMs(from, to) });
+      proxy.setShape(
+        isCut ? { kind: "cut" } : { kind: "delay", delayMs: delayMs ?? oneWayMs(from, to) },
+      );
     }
   }
 

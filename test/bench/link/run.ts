@@ -6,6 +6,7 @@ import type { BenchCluster } from "../../support/cluster.js";
 import { runBench, say } from "../../support/command-line.js";
 import { median, rounded, summarize } from "../../support/samples.js";
 import { itemsOf, LinkedBench, oneWayMs, type Region } from "./linked-bench.js";
+import { backlogRate, regionLoss } from "./outages.js";
 
 const value = "x".repeat(200);
 const operations = {
@@ -163,12 +164,24 @@ runBench("bench:link", async ({ basePort, quick }) => {
   const loadsPerKeyPartitioned = await loadsPerKey(bench, bench.regions[2] as Region);
   say(`${loadsPerKeyPartitioned} loads per key; faults`);
   const faults = await throughFaults(bench);
+  const [eu, us] = bench.regions as [Region, Region];
+  say(`${JSON.stringify(faults)}; a backlog`);
+  const backlogKeysPerSecond = await backlogRate(bench, eu, us, quick ? 30_000 : 60_000);
+  say(`${backlogKeysPerSecond} keys per second; the loss of a region`);
+  const loss = await regionLoss(bench, eu, us);
   const targets = {
     localRatio: Math.max(...Object.values(ratios)),
     invalidationExtraMsP99: extra.p99Ms,
     loadsPerKeyPartitioned,
     staleAfterReceipt: faults.stale,
+    failoverSeconds: Math.max(...loss.seconds),
+    staleAfterFailback: loss.stale,
+    backlogKeysPerSecond,
   };
   const text = Object.entries(targets).map(([name, figure]) => `${name.padEnd(24)} ${figure}`);
-  return { versions: {}, text: text.join("\n"), record: { ...targets, ratios, extra, faults } };
+  return {
+    versions: {},
+    text: text.join("\n"),
+    record: { ...targets, ratios, extra, faults, loss },
+  };
 });

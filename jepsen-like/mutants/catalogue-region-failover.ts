@@ -1,0 +1,79 @@
+// Mutation tests for a client's failover between linked clusters (PROTOCOL §20).
+
+import { alwaysTrue, type Change, dropped, replaced, valued } from "./change.js";
+import type { Mutant } from "./mutant.js";
+
+type Row = readonly [name: string, at: string, change: Change, rule: string];
+
+const byScenario: Readonly<Record<string, readonly Row[]>> = {
+  "client-repeats-changes": [
+    ["client-reads-at-once", "failover-repeats-first", dropped, "a client repeats before it reads"],
+    [
+      "client-overtakes-repetition",
+      "failover-awaits-repetition",
+      dropped,
+      "calls wait for repetitions in flight",
+    ],
+    [
+      "client-repeats-once",
+      "failover-retries-repetition",
+      alwaysTrue,
+      "a failed repetition is retried",
+    ],
+    [
+      "client-confirms-sets",
+      "failover-confirms-forwarded",
+      dropped,
+      "a link confirms only what it forwards",
+    ],
+    [
+      "client-confirms-later",
+      "failover-confirms-earlier",
+      dropped,
+      "a link confirms nothing newer than its lag",
+    ],
+  ],
+  "client-record-overflows": [
+    [
+      "client-ignores-overflow",
+      "failover-notes-overflow",
+      dropped,
+      "an overflow bypasses the namespace",
+    ],
+    [
+      "client-returns-to-dropped",
+      "failback-flushes-dropped",
+      dropped,
+      "an overflow that no link covers flushes the own cluster's namespace",
+    ],
+  ],
+  "client-fails-back": [
+    [
+      "client-returns-at-once",
+      "failback-when-stable",
+      valued("this.#servingSince"),
+      "a client returns only to a stable cluster",
+    ],
+    [
+      "client-skips-barrier",
+      "failback-after-barrier",
+      alwaysTrue,
+      "a client returns only behind a barrier",
+    ],
+  ],
+  "client-stays": [
+    [
+      "client-leaves-at-once",
+      "failover-needs-outage",
+      replaced("isLong && this.#failures > 1", "true"),
+      "one failed probe is no outage",
+    ],
+  ],
+};
+
+export const regionFailoverMutants: readonly Mutant[] = Object.entries(byScenario).flatMap(
+  ([scenario, rows]) =>
+    rows.map(([name, at, change, rule]) => {
+      return { name, rule: `§20 ${rule}`, at, change, scenarios: [scenario], seedsMax: 4 };
+    }),
+);

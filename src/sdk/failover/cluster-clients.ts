@@ -1,0 +1,70 @@
+// The clients of one namespace in each cluster. They are replaced at every switch, so that no call
+// shares a load that began before it.
+
+import { SessionToken } from "../../model/session-token.js";
+import { alwaysReachable } from "../call/reachability.js";
+import type { Codec } from "../codec.js";
+import { Fallback } from "../load/fallback.js";
+import { SeenSlots } from "../map/seen-slots.js";
+import { NamespaceClient, type NamespaceParts } from "../namespace-client.js";
+import type { RegionFailover } from "./region-failover.js";
+
+/** By the parts of a cluster's client, the same as during an outage. */
+const offlineParts = new WeakMap<NamespaceParts, NamespaceParts>();
+
+function offline(parts: NamespaceParts): NamespaceParts {
+  const known = offlineParts.get(parts);
+  if (known !== undefined) return known;
+  const reachability = { ...alwaysReachable, isDown: true };
+  const fallback = new Fallback(parts.fallback);
+  const created = { ...parts, reachability, fallback, near: undefined, hot: undefined };
+  offlineParts.set(parts, created);
+  return created;
+}
+
+export class ClusterClients<Value> {
+  readonly #failover: RegionFailover;
+  readonly #name: string;
+  readonly #codec: Codec<Value>;
+  readonly #seen: SeenSlots | undefined;
+  #clients: NamespaceClient<Value>[] = [];
+  #switches = 0;
+  #bypass: { readonly client: NamespaceClient<Value>; readonly changes: number } | undefined;
+
+  constructor(failover: RegionFailover, name: string, codec: Codec<Value>, seen?: SeenSlots) {
+    this.#failover = failover;
+    this.#name = name;
+    this.#codec = codec;
+    this.#seen = seen;
+  }
+
+  of(cluster: number): NamespaceClient<Value> {
+    if (this.#switches !== this.#failover.switches) this.#clients = [];
+    this.#switches = this.#failover.switches;
+    this.#clients[cluster] ??= this.#create(cluster);
+    return this.#clients[cluster];
+  }
+
+  /** A client that loads as during an outage. It shares no load from before the latest change. */
+  get bypass(): NamespaceClient<Value> {
+    const { changes } = this.#failover;
+    if (this.#bypass?.changes !== changes) {
+      const parts = offline(this.#failover.cluster(0).access.parts);
+      this.#bypass = { client: new NamespaceClient(this.#name, this.#codec, parts), changes };
+    }
+    return this.#bypass.client;
+  }
+
+  #create(cluster: number): NamespaceClient<Value> {
+    const { parts } = this.#failover.cluster(cluster).access;
+    // A session's token has only the positions of the client's own cluster.
+    const seen =
+      cluster === 0 || this.#seen === undefined
+        ? this.#seen
+        : new SeenSlots(
+            new SessionToken(),
+            (slot) => parts.router.shardOf(slot) ?? { slots: { lo: slot, hi: slot } },
+          );
+    return new NamespaceClient(this.#name, this.#codec, parts, seen);
+  }
+}

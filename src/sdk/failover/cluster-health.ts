@@ -1,0 +1,75 @@
+// Decides from the results of probes whether a whole cluster is down, or stable again. No I/O.
+
+/** `serving`: some node is ready. `unready`: nodes respond, but none is, as without a quorum. */
+export type ProbeResult = "serving" | "unready" | "silent";
+
+/** Two probes in a row can time out within the five seconds that a failover may take. */
+export const probeTimeoutMs = 1250;
+const silentMsMax = 2000;
+/** Longer than the election that follows the loss of one node. */
+const unreadyMsMax = 8000;
+const stableMs = 5000;
+
+const longAgo = Number.NEGATIVE_INFINITY;
+const never = Number.POSITIVE_INFINITY;
+
+export class ClusterHealth {
+  isProbing = false;
+  /** When the latest probe began. All other times of probes are their beginnings too. */
+  probedAt = longAgo;
+  /** When a node last responded to one of the application's requests. */
+  heardAt = longAgo;
+  #servingAt = longAgo;
+  #servingSince = never;
+  #failingSince = never;
+  #silentSince = never;
+  /** Failed probes in a row. */
+  #failures = 0;
+  #isDown = false;
+
+  get isSuspect(): boolean {
+    return this.#failures > 0;
+  }
+
+  get isDown(): boolean {
+    return this.#isDown;
+  }
+
+  /** When it had served without interruption for long enough; undefined = it has not yet. */
+  get stableSince(): number | undefined {
+    // ⚑ failback-when-stable
+    const since = this.#servingSince + stableMs;
+    return this.#servingAt < since ? undefined : since;
+  }
+
+  /** Whether it serves while the other fails, which shows that the fault is not the client's. */
+  outlives(other: ClusterHealth): boolean {
+    return !this.isSuspect && this.#servingAt > other.#failingSince;
+  }
+
+  probed(result: ProbeResult, now: number): void {
+    const at = this.probedAt;
+    this.isProbing = false;
+    if (result === "serving") {
+      this.#servingAt = at;
+      this.#servingSince = Math.min(this.#servingSince, at);
+    }
+    // A cluster that responds to requests but not to a probe is busy.
+    if (result === "serving" || (result === "silent" && this.heardAt > at + probeTimeoutMs / 2)) {
+      this.#failingSince = never;
+      this.#silentSince = never;
+      this.#failures = 0;
+      this.#isDown = false;
+      return;
+    }
+    this.#servingSince = never;
+    this.#failingSince = Math.min(this.#failingSince, at);
+    this.#silentSince = result === "silent" ? Math.min(this.#silentSince, at) : never;
+    this.#failures++;
+    const silentMs = now - Math.max(this.#silentSince, this.heardAt);
+    const isLong = silentMs >= silentMsMax || now - this.#failingSince >= unreadyMsMax;
+    // One probe may have failed only because this process was paused.
+    // ⚑ failover-needs-outage
+    this.#isDown = isLong && this.#failures > 1;
+  }
+}

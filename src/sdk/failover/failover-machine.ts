@@ -1,0 +1,187 @@
+// Decides which cluster serves a client's linked namespaces, and when a call may use it (PROTOCOL
+// §20). Clusters are numbered in order of preference; 0 is the client's own. It has no I/O and no
+// clock, so the simulator runs it too.
+
+import { ClusterHealth, type ProbeResult } from "./cluster-health.js";
+import { type Change, MissingChanges, type Repetition } from "./missing-changes.js";
+
+export type FailoverOptions = {
+  readonly clusters: number;
+  /** A namespace's `ttl_max` in a cluster; 0 = it is not linked there. */
+  readonly ttlMaxMs: (cluster: number, namespace: string) => number;
+  /** The memory for each cluster's missing changes. */
+  readonly bytesMax?: number | undefined;
+};
+
+/** A namespace's link into a cluster has delivered everything older than `lagMs`. */
+export type LinkLag = {
+  readonly source: number;
+  readonly namespace: string;
+  /** Infinity = unknown. */
+  readonly lagMs: number;
+};
+
+export type Switch = {
+  readonly from: number;
+  readonly to: number;
+  readonly reason: "unavailable" | "recovered";
+};
+
+/** Work for the driver, which reports the end of each request exactly once. */
+export type FailoverTask =
+  | ({ readonly kind: "switched" } & Switch)
+  | { readonly kind: "probe" | "measure"; readonly cluster: number }
+  | { readonly kind: "repeat"; readonly cluster: number; readonly repetition: Repetition };
+
+type Cluster = {
+  readonly number: number;
+  readonly health: ClusterHealth;
+  readonly missing: MissingChanges;
+  isMeasuring: boolean;
+  measuredAt: number;
+  /** By source cluster, the time before which all its invalidations have arrived here. */
+  caughtUpTo: readonly number[];
+};
+
+/** The driver calls `ready` at least this often. */
+export const failoverTickMs = 100;
+const defaultBytesMax = 16 * 1024 * 1024;
+/** Milliseconds between requests to one cluster. */
+const intervals = { urgent: 250, normal: 1000, relaxed: 4000 };
+
+export class FailoverMachine {
+  readonly #ttlMaxMs: FailoverOptions["ttlMaxMs"];
+  readonly #clusters: readonly Cluster[];
+  #active: Cluster;
+
+  constructor({ clusters, ttlMaxMs, bytesMax = defaultBytesMax }: FailoverOptions) {
+    this.#ttlMaxMs = ttlMaxMs;
+    this.#clusters = Array.from({ length: clusters }, (_, number) => ({
+      number,
+      health: new ClusterHealth(),
+      missing: new MissingChanges(bytesMax),
+      isMeasuring: false,
+      measuredAt: Number.NEGATIVE_INFINITY,
+      caughtUpTo: [],
+    }));
+    this.#active = this.#at(0);
+  }
+
+  get active(): number {
+    return this.#active.number;
+  }
+
+  /** How a call may use a cluster. With `bypass`, it may write but not read. */
+  access(
+    cluster: number,
+    namespace: string,
+    keys: () => readonly string[],
+    now: number,
+  ): "serve" | "wait" | "bypass" {
+    const { missing, number } = this.#at(cluster);
+    // ⚑ failover-repeats-first
+    if (missing.blocks(namespace, keys)) return "wait";
+    const droppedAt = missing.droppedAt(namespace);
+    return now < droppedAt + this.#ttlMaxMs(number, namespace) ? "bypass" : "serve";
+  }
+
+  /**
+   * Records a change when its call ends, before the caller continues. The cluster need not be the
+   * active one any longer.
+   * @param isForwarded whether the cluster has certainly logged it for its links
+   */
+  changed(cluster: number, change: Change, isForwarded: boolean, now: number): void {
+    for (const { number, missing } of this.#clusters) {
+      if (number !== cluster) missing.add(change, isForwarded ? cluster : undefined, now);
+    }
+  }
+
+  /** Notes when a cluster last responded to the application, which saves probes. */
+  heard(cluster: number, at: number): void {
+    this.#at(cluster).health.heardAt = at;
+  }
+
+  probed(cluster: number, result: ProbeResult, now: number): void {
+    this.#at(cluster).health.probed(result, now);
+  }
+
+  /** @param lags of every source and namespace in use; undefined = the request failed */
+  measured(number: number, lags: readonly LinkLag[] | undefined): void {
+    const cluster = this.#at(number);
+    const { missing, measuredAt } = cluster;
+    cluster.isMeasuring = false;
+    if (lags === undefined) return;
+    for (const one of lags) missing.confirm(one.source, one.namespace, measuredAt - one.lagMs);
+    cluster.caughtUpTo = this.#clusters.map((_, source) => {
+      const own = lags.filter((one) => one.source === source);
+      return measuredAt - Math.max(0, ...own.map(({ lagMs }) => lagMs));
+    });
+  }
+
+  repeated(cluster: number, repetition: Repetition, isApplied: boolean, now: number): void {
+    this.#at(cluster).missing.repeated(repetition, isApplied, now);
+  }
+
+  /** The work that is due. Call it after every report, and after `access` has returned `wait`. */
+  ready(now: number): FailoverTask[] {
+    const tasks = this.#switch(now);
+    for (const one of this.#clusters) {
+      const { health, number: cluster } = one;
+      if (!health.isProbing && now >= health.probedAt + this.#probeMs(one, now)) {
+        health.isProbing = true;
+        health.probedAt = now;
+        tasks.push({ kind: "probe", cluster });
+      }
+      if (!one.isMeasuring && this.#needsMeasuring(one, now - one.measuredAt)) {
+        one.isMeasuring = true;
+        one.measuredAt = now;
+        tasks.push({ kind: "measure", cluster });
+      }
+    }
+    const { missing, number: cluster } = this.#active;
+    for (let repetition = missing.take(now); repetition; repetition = missing.take(now)) {
+      tasks.push({ kind: "repeat", cluster, repetition });
+    }
+    return tasks;
+  }
+
+  #switch(now: number): FailoverTask[] {
+    const { health, number: from } = this.#active;
+    const next = this.#clusters.find((one) => {
+      return health.isDown ? one.health.outlives(health) : this.#mayReturnTo(one);
+    });
+    if (next === undefined) return [];
+    this.#active = next;
+    const ttlMaxMs = (name: string): number => this.#ttlMaxMs(next.number, name);
+    next.missing.expireFlushes(now, ttlMaxMs);
+    // Otherwise the client would bypass its own healthy cluster until `ttl_max` has passed.
+    if (next.number === 0) next.missing.widen(now, ttlMaxMs);
+    const reason = health.isDown ? "unavailable" : "recovered";
+    return [{ kind: "switched", from, to: next.number, reason }];
+  }
+
+  #mayReturnTo({ number, health, caughtUpTo }: Cluster): boolean {
+    const barrier = health.stableSince;
+    if (number >= this.active || barrier === undefined) return false;
+    // ⚑ failback-after-barrier
+    return (caughtUpTo[this.active] ?? Number.NEGATIVE_INFINITY) >= barrier;
+  }
+
+  #probeMs({ number, health }: Cluster, now: number): number {
+    const { isDown, isSuspect } = this.#active.health;
+    if (isSuspect) return isDown ? intervals.normal : intervals.urgent;
+    const isHeard = number === this.active && now < health.heardAt + intervals.normal;
+    return isHeard || number > this.active ? intervals.relaxed : intervals.normal;
+  }
+
+  #needsMeasuring({ number, health, missing }: Cluster, sinceMs: number): boolean {
+    if (health.isSuspect || sinceMs < intervals.normal) return false;
+    if (number < this.active) return true;
+    const isPressing = missing.isFilling || this.#active.health.isSuspect;
+    return (isPressing || sinceMs >= intervals.relaxed) && missing.awaitsLink;
+  }
+
+  #at(number: number): Cluster {
+    return this.#clusters[number] as Cluster;
+  }
+}

@@ -1,0 +1,421 @@
+// The namespace client of an application with `fallback` clusters. If the namespace is linked, it
+// describes each call to `RegionFailover`. A call may be sent later or twice, so mutable keys and
+// values are copied first. Locks are inherited unchanged, and so never leave the own cluster.
+
+import { CacheError } from "../../model/cache-error.js";
+import type { SetResult } from "../call/operation.js";
+import { type CallOptions, checkCallOptions, noOptions } from "../call-options.js";
+import type { Codec } from "../codec.js";
+import type { LimitOptions, LimitResult } from "../coordination/limit.js";
+import type { InvalidateOptions } from "../invalidator.js";
+import { checkedKey, type Key, listOf, ownKey, tagList } from "../item-fields.js";
+import type { KeysOptions } from "../key-scanner.js";
+import { DeclinedLoad } from "../load/declined-load.js";
+import {
+  type Loader,
+  type LoadOptions,
+  loadSettings,
+  type ManyLoader,
+} from "../load/load-options.js";
+import { unchanged } from "../load/loads.js";
+import type { Lookup } from "../lookup.js";
+import type { NamespaceRules } from "../map/namespace-rules.js";
+import type { SeenSlots } from "../map/seen-slots.js";
+import type {
+  GetOptions,
+  IncrementResult,
+  NamespaceClient,
+  TouchResult,
+} from "../namespace-client.js";
+import { isUnstorable } from "../old-value.js";
+import type { Receipt } from "../receipt.js";
+import { hasCondition, type SetOptions, type WriteOptions } from "../set-fields.js";
+import { StoredForm } from "../stored-form.js";
+import {
+  hitsOf,
+  many,
+  one,
+  WatchedNamespace,
+  type WatchedParts,
+} from "../telemetry/watched-namespace.js";
+import { ClusterClients } from "./cluster-clients.js";
+import { earliestStamp, marked } from "./cluster-marks.js";
+import {
+  type Frozen,
+  frozenCodec,
+  frozenEntry,
+  markedResult,
+  notStored,
+  optionsIn,
+} from "./linked-sets.js";
+import type { Change } from "./missing-changes.js";
+import type { LinkedCall, Placement, RegionFailover } from "./region-failover.js";
+
+export type ClientParts = WatchedParts & { readonly failover?: RegionFailover | undefined };
+
+/** The client that an application gets for a namespace. */
+export function namespaceClient<Value>(
+  name: string,
+  codec: Codec<Value>,
+  parts: ClientParts,
+  seen?: SeenSlots,
+): NamespaceClient<Value> {
+  const { failover } = parts;
+  if (failover === undefined) return new WatchedNamespace(name, codec, parts, seen);
+  return new FailoverNamespace(name, codec, { parts, failover }, seen);
+}
+
+type Call<Result> = Pick<LinkedCall<Result>, "send" | "write" | "mayBypass"> & {
+  readonly keys: readonly Key[];
+  readonly isList?: boolean;
+  readonly hits?: (result: Result) => number;
+};
+
+class FailoverNamespace<Value> extends WatchedNamespace<Value> {
+  readonly #parts: WatchedParts;
+  readonly #failover: RegionFailover;
+  readonly #codec: Codec<Value>;
+  readonly #clients: ClusterClients<Value>;
+  readonly #setters: ClusterClients<Frozen>;
+  readonly #isSession: boolean;
+
+  constructor(
+    name: string,
+    codec: Codec<Value>,
+    { parts, failover }: { readonly parts: WatchedParts; readonly failover: RegionFailover },
+    seen: SeenSlots | undefined,
+  ) {
+    super(name, codec, parts, seen);
+    this.#parts = parts;
+    this.#failover = failover;
+    this.#codec = codec;
+    this.#clients = new ClusterClients(failover, name, codec, seen);
+    this.#setters = new ClusterClients(failover, name, frozenCodec, seen);
+    this.#isSession = seen !== undefined;
+  }
+
+  /** @internal */
+  override get rules(): NamespaceRules | undefined {
+    return this.#clients.of(this.#failover.clusterFor(this.name)).rules;
+  }
+
+  override async get(given: Key, options: GetOptions = noOptions): Promise<Value | undefined> {
+    if (!this.#isLinked()) return super.get(given, options);
+    const key = ownKey(given);
+    const send = (at: Placement) =>
+      at.isBypassed ? Promise.resolve(undefined) : this.#in(at).get(key, this.#read(options, at));
+    return this.#run("get", options, { keys: [key], send, hits: one });
+  }
+
+  override async lookup(given: Key, options: GetOptions = noOptions): Promise<Lookup<Value>> {
+    if (!this.#isLinked()) return super.lookup(given, options);
+    const key = ownKey(given);
+    const send = async (at: Placement): Promise<Lookup<Value>> => {
+      const found = await this.#in(at).lookup(key, this.#read(options, at));
+      if (found.status === "HIT" && !at.isBypassed) return markedResult(found, at.cluster);
+      const stamp = found.status === "HIT" ? found.version : found.loadStamp;
+      const loadStamp = marked(stamp || earliestStamp, at.cluster);
+      return { status: "MISS", loadStamp, node: found.node };
+    };
+    return this.#run("lookup", options, { keys: [key], send, hits: hitsOf });
+  }
+
+  override async getMany(
+    given: readonly Key[],
+    options: GetOptions = noOptions,
+  ): Promise<(Value | undefined)[]> {
+    if (!this.#isLinked()) return super.getMany(given, options);
+    const keys = listOf("keys", given).map(ownKey);
+    const send = async (at: Placement) =>
+      at.isBypassed
+        ? keys.map(() => undefined)
+        : this.#in(at).getMany(keys, this.#read(options, at));
+    return this.#run("getMany", options, { keys, isList: true, send, hits: many });
+  }
+
+  override async getOrLoad(
+    given: Key,
+    loader: Loader<Value>,
+    options: LoadOptions<Value> = noOptions,
+  ): Promise<Value | undefined> {
+    if (!this.#isLinked() || typeof loader !== "function") {
+      return super.getOrLoad(given, loader, options);
+    }
+    const key = ownKey(given);
+    let hits = 1;
+    const send = (at: Placement) => {
+      const pinned: Loader<Value> = (context) => {
+        pin(at);
+        hits = 0;
+        return loader(context);
+      };
+      return this.#loading(at, options).getOrLoad(key, pinned, options);
+    };
+    return this.#load("getOrLoad", options, { keys: [key], send, hits: () => hits });
+  }
+
+  override async getOrLoadMany<Name extends Key>(
+    given: readonly Name[],
+    loader: ManyLoader<Name, Value>,
+    options: LoadOptions<Value> = noOptions,
+  ): Promise<(Value | undefined)[]> {
+    if (!this.#isLinked() || typeof loader !== "function") {
+      return super.getOrLoadMany(given, loader, options);
+    }
+    const keys = listOf("keys", given).map(ownKey) as Name[];
+    let hits = keys.length;
+    const send = (at: Placement) => {
+      const pinned: ManyLoader<Name, Value> = (missing, context) => {
+        pin(at);
+        hits -= missing.length;
+        return loader(missing, context);
+      };
+      const asGiven = keys.map((key, index) => unchanged(given[index], key));
+      return this.#loading(at, options).getOrLoadMany(asGiven, pinned, options);
+    };
+    return this.#load("getOrLoadMany", options, { keys, isList: true, send, hits: () => hits });
+  }
+
+  override async set(
+    given: Key,
+    value: Value,
+    options: SetOptions = noOptions,
+  ): Promise<SetResult> {
+    if (!this.#isLinked()) return super.set(given, value, options);
+    const [key, encoded] = [ownKey(given), new StoredForm(this.#codec, value)];
+    const send = async (at: Placement): Promise<SetResult | CacheError> => {
+      const own = optionsIn(at.cluster, timed(options, at));
+      if (own === undefined) return notStored;
+      try {
+        return markedResult(await this.#setters.of(at.cluster).set(key, encoded, own), at.cluster);
+      } catch (error) {
+        // The old value is deleted, so the call has changed the key although it fails.
+        if (own.orDelete && !hasCondition(own) && isUnstorable(error)) return error;
+        throw error;
+      }
+    };
+    const change = (result?: SetResult | CacheError): Change => {
+      const isChanged =
+        result instanceof CacheError || (!options.loadStamp && result?.stored !== false);
+      return this.#ofKeys(isChanged ? [key] : []);
+    };
+    const call = { keys: [key], send, write: { change, isForwarded: forwardsWrites } };
+    return this.#watched("set", { keys: call.keys }, async () => {
+      const result = await this.#send(options, call);
+      if (result instanceof CacheError) throw result;
+      return result;
+    });
+  }
+
+  override async setMany(
+    entries: Iterable<readonly [Key, Value]>,
+    options: SetOptions = noOptions,
+  ): Promise<(SetResult | CacheError)[]> {
+    const isIterable = typeof entries?.[Symbol.iterator] === "function";
+    if (!this.#isLinked() || !isIterable || typeof entries === "string") {
+      return super.setMany(entries, options);
+    }
+    const all = [...entries].map((entry) => frozenEntry(this.#codec, entry));
+    const pairs = all.map(({ pair }) => pair);
+    const send = async (at: Placement): Promise<(SetResult | CacheError)[]> => {
+      const own = optionsIn(at.cluster, timed(options, at));
+      if (own === undefined) return pairs.map(() => notStored);
+      const results = await this.#setters.of(at.cluster).setMany(pairs, own);
+      return results.map((it) => (it instanceof CacheError ? it : markedResult(it, at.cluster)));
+    };
+    const keysOf = (results: readonly (SetResult | CacheError)[] = []): Key[] =>
+      all.flatMap(({ key }, at) => (key !== undefined && mayBeStored(results[at]) ? [key] : []));
+    const write: Call<(SetResult | CacheError)[]>["write"] = {
+      change: (results) => this.#ofKeys(options.loadStamp ? [] : keysOf(results)),
+      isForwarded: (link, results) => results.every((result) => forwardsWrites(link, result)),
+    };
+    const running = this.#run("setMany", options, { keys: keysOf(), isList: true, send, write });
+    return running.catch((error: CacheError) => pairs.map(() => error));
+  }
+
+  override async delete(given: Key, options: CallOptions = noOptions): Promise<boolean> {
+    if (!this.#isLinked()) return super.delete(given, options);
+    const key = ownKey(given);
+    const send = (at: Placement) => this.#in(at).delete(key, timed(options, at));
+    const write = { change: () => this.#ofKeys([key]), isForwarded: () => true };
+    return this.#run("delete", options, { keys: [key], send, write });
+  }
+
+  override async touch(given: Key, options: WriteOptions = noOptions): Promise<TouchResult> {
+    if (!this.#isLinked()) return super.touch(given, options);
+    const key = ownKey(given);
+    // The bypass ends when the old values have expired, so it must not renew them.
+    const send = async (at: Placement) =>
+      at.isBypassed
+        ? { touched: false, ttlMs: undefined }
+        : this.#in(at).touch(key, timed(options, at));
+    return this.#run("touch", options, { keys: [key], send });
+  }
+
+  override async increment(
+    given: Key,
+    delta?: number,
+    options: WriteOptions & { readonly initial?: number | undefined } = noOptions,
+  ): Promise<IncrementResult> {
+    if (!this.#isLinked()) return super.increment(given, delta, options);
+    const key = ownKey(given);
+    const send = async (at: Placement): Promise<IncrementResult> => {
+      if (at.isBypassed) throw bypassError(this.name);
+      return markedResult(await this.#in(at).increment(key, delta, timed(options, at)), at.cluster);
+    };
+    const write = { change: () => this.#ofKeys([key]), isForwarded: forwardsWrites };
+    return this.#run<IncrementResult>("increment", options, { keys: [key], send, write });
+  }
+
+  /** Each cluster has its own counters, so this changes nothing that another one lacks. */
+  override async limit(given: Key, options: LimitOptions): Promise<LimitResult> {
+    if (!this.#isLinked() || !options) return super.limit(given, options);
+    const key = ownKey(given);
+    const send = (at: Placement) => this.#in(at).limit(key, timed(options, at));
+    return this.#send(options, { keys: [key], send });
+  }
+
+  override async invalidateKeys(
+    given: readonly Key[],
+    options: InvalidateOptions = noOptions,
+  ): Promise<Receipt> {
+    if (!this.#isLinked()) return super.invalidateKeys(given, options);
+    const keys = listOf("keys", given).map(ownKey);
+    const send = (at: Placement) => this.#in(at).invalidateKeys(keys, timed(options, at));
+    const write = this.#invalidation("keys", keys.map(nameOf), options);
+    return this.#run("invalidateKeys", options, { keys, isList: true, send, write });
+  }
+
+  override async invalidateTags(
+    given: readonly string[],
+    options: InvalidateOptions = noOptions,
+  ): Promise<Receipt> {
+    if (!this.#isLinked()) return super.invalidateTags(given, options);
+    const tags = [...tagList(given, Number.POSITIVE_INFINITY)];
+    const send = (at: Placement) => this.#in(at).invalidateTags(tags, timed(options, at));
+    const write = this.#invalidation("tags", tags, options);
+    return this.#run("invalidateTags", options, { keys: [], send, write });
+  }
+
+  override async invalidateAll(options: InvalidateOptions = noOptions): Promise<Receipt> {
+    if (!this.#isLinked()) return super.invalidateAll(options);
+    const send = (at: Placement) => this.#in(at).invalidateAll(timed(options, at));
+    const write = this.#invalidation("whole", [], options);
+    return this.#run("invalidateAll", options, { keys: [], send, write });
+  }
+
+  /** A scan ends in the cluster in which it began. */
+  override keys(options?: KeysOptions): AsyncGenerator<Key, void, undefined> {
+    return this.#clients.of(this.#failover.clusterFor(this.name)).keys(options);
+  }
+
+  #isLinked(): boolean {
+    return this.#failover.isLinked(this.name);
+  }
+
+  #in({ cluster }: Placement): NamespaceClient<Value> {
+    return this.#clients.of(cluster);
+  }
+
+  #loading(at: Placement, { strict, signal }: LoadOptions<Value>): NamespaceClient<Value> {
+    if (!at.isBypassed) return this.#in(at);
+    if (strict && !signal?.aborted) throw bypassError(this.name);
+    return this.#clients.bypass;
+  }
+
+  /** A session has no positions in a fallback cluster, so it reads from the primaries there. */
+  #read(options: GetOptions, at: Placement): GetOptions {
+    const own = timed(options, at);
+    if (!this.#isSession || at.cluster === 0) return own;
+    return { ...own, readMode: "linearizable", maxStalenessMs: undefined };
+  }
+
+  #ofKeys(keys: readonly Key[]): Change {
+    return { namespace: this.name, kind: "keys", names: keys.map(nameOf), soft: false };
+  }
+
+  #invalidation(kind: Change["kind"], names: readonly string[], options: InvalidateOptions) {
+    const change = (): Change => ({ namespace: this.name, kind, names, soft: !!options.soft });
+    return { change, isForwarded: () => options.local !== true };
+  }
+
+  #load<Result>(
+    operation: string,
+    options: LoadOptions<Value>,
+    call: Call<Result>,
+  ): Promise<Result> {
+    const timeoutMs = Math.min(loadSettings(options).hardMs, this.#parts.settings.timeoutMs);
+    return this.#run(
+      operation,
+      { timeoutMs, signal: options.signal },
+      { mayBypass: true, ...call },
+    );
+  }
+
+  #run<Result>(operation: string, options: CallOptions, call: Call<Result>): Promise<Result> {
+    return this.#watched(operation, call, () => this.#send(options, call));
+  }
+
+  #watched<Result>(
+    operation: string,
+    { keys, isList, hits }: Pick<Call<Result>, "keys" | "isList" | "hits">,
+    run: () => Promise<Result>,
+  ): Promise<Result> {
+    const { watch } = this.#parts;
+    if (!watch.isOn) return run();
+    const call = { operation, namespace: this.name, keys: isList ? keys.length : undefined };
+    return watch.watch(call, run, hits);
+  }
+
+  async #send<Result>(options: CallOptions, call: Call<Result>): Promise<Result> {
+    checkCallOptions(options);
+    const { settings, underWay } = this.#parts;
+    const { timeoutMs = settings.timeoutMs, signal } = options;
+    const { send, write, mayBypass } = call;
+    let names: readonly string[] | undefined;
+    const keys = (): readonly string[] => {
+      names ??= call.keys.map(nameOf);
+      return names;
+    };
+    const namespace = this.name;
+    const running = this.#failover.run({
+      namespace,
+      keys,
+      timeoutMs,
+      signal,
+      send,
+      write,
+      mayBypass,
+    });
+    if (write !== undefined) void underWay?.add(running);
+    return running;
+  }
+}
+
+function nameOf(key: Key): string {
+  const { buffer, byteOffset, length } = checkedKey(key);
+  // A flat copy: the application's string may be a slice that keeps a much larger one alive.
+  return Buffer.from(buffer, byteOffset, length).toString("latin1");
+}
+
+function timed<Options extends CallOptions>(options: Options, { timeoutMs }: Placement): Options {
+  return timeoutMs === undefined ? options : { ...options, timeoutMs };
+}
+
+/** Makes sure that a call runs its loader in only one cluster. */
+function pin(at: Placement): void {
+  if (!at.pin()) throw new DeclinedLoad("the call has moved to another cluster");
+}
+
+function forwardsWrites(link: string | undefined, result: unknown): boolean {
+  return link === "writes" && !(result instanceof CacheError);
+}
+
+function mayBeStored(result: SetResult | CacheError | undefined): boolean {
+  return result instanceof CacheError ? result.outcome !== "refused" : result?.stored !== false;
+}
+
+function bypassError(namespace: string): CacheError {
+  const text = `namespace ${namespace} is bypassed after a region failover`;
+  return new CacheError("NO_PRIMARY", `${text}: it may have values that this client has changed`);
+}

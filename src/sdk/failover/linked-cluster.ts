@@ -1,0 +1,122 @@
+// The requests that region failover sends to one cluster: probes, the progress of its incoming
+// links, and repeated invalidations.
+
+import { CacheError } from "../../model/cache-error.js";
+import type { AdminClient } from "../admin/admin-client.js";
+import { askAround } from "../call/hedged.js";
+import type { NodeHealth } from "../call/node-health.js";
+import { type CallPool, callUnary } from "../call/unary-call.js";
+import { bytes } from "../codec.js";
+import { healthCheck } from "../map/measured-region.js";
+import type { ClusterMap } from "../map/shard-view.js";
+import { NamespaceClient, type NamespaceParts } from "../namespace-client.js";
+import { type ProbeResult, probeTimeoutMs } from "./cluster-health.js";
+import type { Change } from "./missing-changes.js";
+
+/** The parts of the client of one cluster. */
+export type ClusterAccess = {
+  readonly parts: NamespaceParts;
+  readonly pool: CallPool;
+  readonly health: Pick<NodeHealth, "answeredAt">;
+  readonly admin: Pick<AdminClient, "incomingLinks">;
+  /** Fetches the shard map and subscribes to its changes. */
+  readonly open: (timeoutMs: number) => Promise<void>;
+};
+
+/** An encoded HealthCheckResponse with the status SERVING. */
+const serving = Buffer.of(8, 1);
+const requestMs = 5000;
+/** No item has this tag. Its receipt has each shard's position, which later reads demand. */
+const fenceTag = "holdfast:failover";
+
+export class LinkedCluster {
+  readonly access: ClusterAccess;
+  /** Writes that went to another cluster instead, but may still take effect here. */
+  abandonedWrites = 0;
+  /** The node that the last probe found ready. */
+  #ready: string | undefined;
+  #hasWarned = false;
+
+  constructor(access: ClusterAccess) {
+    this.access = access;
+  }
+
+  get map(): ClusterMap {
+    return this.access.parts.router.map;
+  }
+
+  get endpoints(): readonly string[] {
+    return this.access.parts.router.endpoints;
+  }
+
+  isLinked(namespace: string): boolean {
+    return this.map.rules.get(namespace)?.link !== undefined;
+  }
+
+  /** Looks for one node that is ready. Never rejects. */
+  async probe(): Promise<ProbeResult> {
+    const { parts, pool, open } = this.access;
+    let result: ProbeResult = "silent";
+    const ask = async (address: string, timeoutMs: number, signal: AbortSignal) => {
+      const status = await callUnary(healthCheck, {}, { pool, address, timeoutMs, signal });
+      result = "unready";
+      if (serving.equals(status)) return address;
+      throw new CacheError("NO_PRIMARY", `${address} is not ready`);
+    };
+    try {
+      if (this.map.clusterId === "") await open(probeTimeoutMs);
+      const all = parts.router.addresses;
+      const last = all.indexOf(this.#ready ?? "");
+      const first = last < 0 ? Math.floor(Math.random() * all.length) : last;
+      const addresses = [...all.slice(first), ...all.slice(0, first)];
+      // Every node gets at least half of the time, however many before it are stalled.
+      const timing = { hedgeMs: probeTimeoutMs / 2 / all.length, timeoutMs: probeTimeoutMs };
+      this.#ready = await askAround(ask, { addresses, now: parts.now, ...timing });
+      return this.abandonedWrites > 0 ? "unready" : "serving";
+    } catch (error) {
+      this.warn(error);
+      return result;
+    }
+  }
+
+  /** Returns a function from a source cluster's id and a namespace to that link's lag. */
+  async lags(): Promise<(clusterId: string, namespace: string) => number> {
+    const links = await this.access.admin.incomingLinks({ timeoutMs: requestMs });
+    return (clusterId, namespace) => {
+      const own = links.filter((link) => link.clusterId === clusterId);
+      const lags = own.map(({ caughtUpMs }) => caughtUpMs[namespace]);
+      return Math.min(...lags.filter((ms) => typeof ms === "number"));
+    };
+  }
+
+  /** Applies a change of another cluster here, as an invalidation. */
+  async repeat({ namespace, kind, names, soft }: Change): Promise<void> {
+    // An unlinked namespace may hold the only copy of its items.
+    if (!this.isLinked(namespace)) return;
+    const { parts } = this.access;
+    const items = new NamespaceClient(namespace, bytes, parts);
+    const options = { soft, local: true, timeoutMs: requestMs };
+    if (kind === "whole") await items.invalidateAll(options);
+    else if (kind === "keys") {
+      const keys = names.map((name) => Buffer.from(name, "latin1"));
+      await items.invalidateKeys(keys, options);
+    } else await items.invalidateTags(kind === "tags" ? names : [fenceTag], options);
+    if (kind !== "fence") return;
+    for (const near of [parts.near, parts.hot?.namespace(namespace).own]) {
+      near?.table.invalidate(near.table.namespace(namespace), []);
+    }
+  }
+
+  /** Warns once of an error that will not pass by itself, so that no outage has to reveal it. */
+  warn(error: unknown): void {
+    if (this.#hasWarned || !isPermanent(error)) return;
+    this.#hasWarned = true;
+    const text = `failover cannot use the cluster at ${this.endpoints.join(", ")}`;
+    process.emitWarning(`${text}: ${error.message}`, "HoldfastWarning");
+  }
+}
+
+/** Whether a request was rejected for its arguments or credentials. */
+export function isPermanent(error: unknown): error is CacheError {
+  return error instanceof CacheError && !error.retryable && error.outcome === "refused";
+}

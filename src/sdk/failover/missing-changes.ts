@@ -1,0 +1,211 @@
+// A bounded record of the changes that this client has made in other clusters, and that one cluster
+// may lack. They leave it when a link has delivered them or the client has repeated them. No I/O.
+
+/** What a call has replaced or invalidated. Keys have one character for each byte. */
+export type Change = {
+  readonly namespace: string;
+  /**
+   * `fence` stands for changes that a link has delivered to the cluster's primaries. The client's
+   * near cache and lagging replicas may not have them yet.
+   */
+  readonly kind: "keys" | "tags" | "whole" | "fence";
+  readonly names: readonly string[];
+  readonly soft: boolean;
+};
+
+type Group = Omit<Change, "names"> & {
+  /** The cluster whose link forwards these changes; undefined = no link does. */
+  readonly source: number | undefined;
+  /** The time of each name's last change, oldest first. */
+  readonly names: Map<string, number>;
+  bytes: number;
+  /** The time of the newest change that was dropped for lack of room. */
+  droppedAt: number;
+  /** Set after a failed repetition, so that it delays no other namespace. */
+  notBefore: number;
+};
+
+/** Changes that are being repeated as one invalidation. */
+export type Repetition = {
+  readonly change: Change;
+  readonly group: Group;
+  readonly times: ReadonlyMap<string, number>;
+};
+
+const longAgo = Number.NEGATIVE_INFINITY;
+/** The heap memory of a name besides its characters. */
+const nameOverheadBytes = 64;
+const repetitionBytesMax = 32 * 1024;
+const repetitionsMax = 4;
+/** More run for callers that wait, so that these need not queue behind the rest. */
+const urgentRepetitionsMax = 16;
+const retryMs = 250;
+
+export class MissingChanges {
+  readonly #bytesMax: number;
+  readonly #groups = new Map<string, Group[]>();
+  readonly #repeating = new Set<Repetition>();
+  /** Keys that callers wait for. */
+  readonly #urgent = new Map<Group, Set<string>>();
+  #bytes = 0;
+
+  constructor(bytesMax: number) {
+    this.#bytesMax = bytesMax;
+  }
+
+  get isFilling(): boolean {
+    return this.#bytes > this.#bytesMax / 4;
+  }
+
+  /** Whether a link's progress could shorten the record. */
+  get awaitsLink(): boolean {
+    return this.#all().some(({ source, names, droppedAt }) => {
+      return source !== undefined && (names.size > 0 || droppedAt > longAgo);
+    });
+  }
+
+  add(change: Change, source: number | undefined, at: number): void {
+    const group = this.#groupOf(change, source);
+    const isNamed = change.kind === "keys" || change.kind === "tags";
+    for (const name of isNamed ? change.names : [""]) this.#put(group, name, at);
+    while (this.#bytes > this.#bytesMax) this.#dropOldest();
+  }
+
+  /** The link from `source` has delivered the namespace's changes from before a time. */
+  confirm(source: number, namespace: string, before: number): void {
+    let isAny = false;
+    for (const group of this.#groups.get(namespace) ?? []) {
+      // ⚑ failover-confirms-forwarded
+      if (group.source !== source) continue;
+      isAny ||= group.droppedAt > longAgo && group.droppedAt < before;
+      if (group.droppedAt < before) group.droppedAt = longAgo;
+      for (const [name, at] of group.names) {
+        // ⚑ failover-confirms-earlier
+        if (at >= before) break;
+        this.#remove(group, name);
+        isAny = true;
+      }
+    }
+    if (isAny) this.add({ namespace, kind: "fence", names: [], soft: false }, undefined, before);
+  }
+
+  /** The time of the newest change that the cluster may lack and the record no longer names. */
+  droppedAt(namespace: string): number {
+    let at = longAgo;
+    for (const group of this.#groups.get(namespace) ?? []) at = Math.max(at, group.droppedAt);
+    return at;
+  }
+
+  /** Forgets flushes whose items have expired, since repeating one would empty a warm cluster. */
+  expireFlushes(now: number, ttlMaxMs: (namespace: string) => number): void {
+    for (const group of this.#all()) {
+      const at = group.kind === "whole" ? group.names.get("") : undefined;
+      if (at !== undefined && at + ttlMaxMs(group.namespace) <= now) this.#remove(group, "");
+    }
+  }
+
+  /** Replaces recently dropped changes that no link will deliver by their whole namespaces. */
+  widen(now: number, ttlMaxMs: (namespace: string) => number): void {
+    for (const group of this.#all()) {
+      const { namespace, source, droppedAt } = group;
+      if (source !== undefined || droppedAt + ttlMaxMs(namespace) <= now) continue;
+      group.droppedAt = longAgo;
+      for (const name of group.names.keys()) this.#remove(group, name);
+      // ⚑ failback-flushes-dropped
+      this.add({ namespace, kind: "whole", names: [], soft: false }, undefined, now);
+    }
+  }
+
+  /** Whether a call on these keys must wait for repetitions, which then go first. */
+  blocks(namespace: string, keys: () => readonly string[]): boolean {
+    let isBlocked = false;
+    for (const group of this.#groups.get(namespace) ?? []) {
+      if (group.names.size === 0) continue;
+      isBlocked ||= group.kind !== "keys";
+      for (const key of group.kind === "keys" ? keys() : []) {
+        if (!group.names.has(key)) continue;
+        this.#urgent.set(group, (this.#urgent.get(group) ?? new Set<string>()).add(key));
+        isBlocked = true;
+      }
+    }
+    // ⚑ failover-awaits-repetition
+    for (const { change, times } of this.#repeating) {
+      if (change.namespace !== namespace) continue;
+      isBlocked ||= change.kind !== "keys" || keys().some((key) => times.has(key));
+    }
+    return isBlocked;
+  }
+
+  /** The next invalidation to send, if any. Report its end to {@link repeated}. */
+  take(now: number): Repetition | undefined {
+    const { size } = this.#repeating;
+    if (this.#bytes === 0 || size >= urgentRepetitionsMax) return undefined;
+    const due = this.#all().filter(({ names, notBefore }) => names.size > 0 && notBefore <= now);
+    const urgent = due.find((one) => one.kind !== "keys" || this.#urgent.has(one));
+    const group = urgent ?? (size < repetitionsMax ? due[0] : undefined);
+    if (group === undefined) return undefined;
+    const times = new Map<string, number>();
+    const bytesAfter = this.#bytes - repetitionBytesMax;
+    for (const name of this.#urgent.get(group) ?? group.names.keys()) {
+      if (this.#bytes <= bytesAfter) break;
+      times.set(name, group.names.get(name) ?? now);
+      this.#remove(group, name);
+    }
+    const { namespace, kind, soft } = group;
+    const change = { namespace, kind, soft, names: [...times.keys()] };
+    const repetition = { change, group, times };
+    this.#repeating.add(repetition);
+    return repetition;
+  }
+
+  repeated(repetition: Repetition, isApplied: boolean, now: number): void {
+    this.#repeating.delete(repetition);
+    // ⚑ failover-retries-repetition
+    if (isApplied) return;
+    repetition.group.notBefore = now + retryMs;
+    this.add(repetition.change, repetition.group.source, now);
+  }
+
+  #all(): Group[] {
+    return [...this.#groups.values()].flat();
+  }
+
+  #groupOf({ namespace, kind, soft }: Change, source: number | undefined): Group {
+    const groups = this.#groups.get(namespace) ?? [];
+    let group = groups.find((g) => g.kind === kind && g.soft === soft && g.source === source);
+    if (group !== undefined) return group;
+    const times = { droppedAt: longAgo, notBefore: longAgo };
+    group = { namespace, kind, soft, source, names: new Map(), bytes: 0, ...times };
+    this.#groups.set(namespace, [...groups, group]);
+    return group;
+  }
+
+  #put(group: Group, name: string, at: number): void {
+    if (!group.names.delete(name)) this.#charge(group, name.length + nameOverheadBytes);
+    group.names.set(name, at);
+  }
+
+  #charge(group: Group, bytes: number): void {
+    group.bytes += bytes;
+    this.#bytes += bytes;
+  }
+
+  #remove(group: Group, name: string): void {
+    group.names.delete(name);
+    this.#charge(group, -name.length - nameOverheadBytes);
+    const urgent = this.#urgent.get(group);
+    if (urgent?.delete(name) && urgent.size === 0) this.#urgent.delete(group);
+  }
+
+  /** Drops many at once, since finding the first entry of a Map passes all deleted ones. */
+  #dropOldest(): void {
+    const group = this.#all().reduce((a, b) => (b.bytes > a.bytes ? b : a));
+    const kept = Math.floor(group.names.size * 0.9);
+    for (const [name, at] of group.names) {
+      if (group.names.size <= kept) break;
+      this.#remove(group, name);
+      // ⚑ failover-notes-overflow
+      group.droppedAt = Math.max(group.droppedAt, at);
+    }
+  }
+}

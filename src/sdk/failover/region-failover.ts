@@ -1,0 +1,307 @@
+// Connects the failover state machine to a client's clusters, and runs each call on a linked
+// namespace in the cluster that the machine has chosen.
+
+import { CacheError } from "../../model/cache-error.js";
+import { unbegunError } from "../call/call-failure.js";
+import { whenAborted } from "../call-options.js";
+import { nextTick } from "../next-tick.js";
+import type { ProbeResult } from "./cluster-health.js";
+import {
+  FailoverMachine,
+  type FailoverTask,
+  failoverTickMs,
+  type LinkLag,
+  type Switch,
+} from "./failover-machine.js";
+import { type ClusterAccess, isPermanent, LinkedCluster } from "./linked-cluster.js";
+import type { Change, Repetition } from "./missing-changes.js";
+
+/** Where and how one attempt of a call runs. */
+export type Placement = {
+  readonly cluster: number;
+  /** Whether the cluster may have values that this client has changed, and must not be read. */
+  readonly isBypassed: boolean;
+  /** The rest of the call's time; undefined = it has used none. */
+  readonly timeoutMs: number | undefined;
+  /** Keeps the call in this cluster. Returns false if it has left already. */
+  readonly pin: () => boolean;
+};
+
+export type LinkedCall<Result> = {
+  readonly namespace: string;
+  /** As in {@link Change}. */
+  readonly keys: () => readonly string[];
+  readonly timeoutMs: number;
+  readonly signal: AbortSignal | undefined;
+  readonly send: (placement: Placement) => Promise<Result>;
+  /** Whether it bypasses the cluster instead of failing when it cannot wait any longer. */
+  readonly mayBypass?: boolean | undefined;
+  readonly write?: Write<Result> | undefined;
+};
+
+type Write<Result> = {
+  /** What it has changed, or without a result, may have changed. */
+  readonly change: (result?: Result) => Change;
+  /** Whether a namespace with this `link` has forwarded all of that. */
+  readonly isForwarded: (link: string | undefined, result: Result) => boolean;
+};
+
+const moved = Symbol("moved");
+/** Detecting an outage and switching takes no longer. */
+const failoverMsMax = 5000;
+const now = (): number => performance.now();
+
+export class RegionFailover {
+  readonly #clusters: readonly LinkedCluster[];
+  readonly #machine: FailoverMachine;
+  readonly #onSwitch: (event: Switch) => void;
+  /** The linked namespaces that the application has used. */
+  readonly #used = new Set<string>();
+  /** Calls that wait for a repetition or a switch. */
+  readonly #waiting = new Set<() => void>();
+  /** Calls in flight in the active cluster, which leave it if it becomes unavailable. */
+  readonly #movable = new Set<() => void>();
+  /** By namespace, why the last repetition failed. */
+  readonly #errors = new Map<string, unknown>();
+  #timer: NodeJS.Timeout | undefined;
+  #isWorkDue = false;
+  #isClosed = false;
+  /** The numbers of switches and of recorded changes so far. */
+  switches = 0;
+  changes = 0;
+
+  constructor(clusters: readonly ClusterAccess[], onSwitch: (event: Switch) => void) {
+    this.#clusters = clusters.map((one) => new LinkedCluster(one));
+    this.#onSwitch = onSwitch;
+    this.#machine = new FailoverMachine({
+      clusters: clusters.length,
+      ttlMaxMs: (number, name) => this.cluster(number).map.rules.get(name)?.ttlMaxMs ?? 0,
+    });
+  }
+
+  get active(): number {
+    return this.#machine.active;
+  }
+
+  /** The namespaces that fail over. */
+  get linked(): string[] {
+    return [...this.#authority().map.rules.keys()].filter((name) => this.isLinked(name));
+  }
+
+  cluster(number: number): LinkedCluster {
+    return this.#clusters[number] as LinkedCluster;
+  }
+
+  isLinked(namespace: string): boolean {
+    return this.#authority().isLinked(namespace);
+  }
+
+  /** The cluster that serves a namespace now. */
+  clusterFor(namespace: string): number {
+    const { active } = this;
+    return active > 0 && this.isLinked(namespace) && this.cluster(active).isLinked(namespace)
+      ? active
+      : 0;
+  }
+
+  /**
+   * Resolves once the client's own cluster has opened, or another one serves in its place.
+   * @throws {CacheError} the error of `opening` otherwise
+   */
+  async start(opening: Promise<void>): Promise<void> {
+    this.#timer ??= setInterval(() => this.#work(), failoverTickMs).unref();
+    const deadline = now() + failoverMsMax;
+    const switched = new Promise<void>((resolve) => this.#waiting.add(resolve));
+    try {
+      await Promise.race([opening, switched]);
+    } catch (error) {
+      const isOpen = (): boolean => this.#authority().map.clusterId !== "";
+      while (!isOpen() && !isPermanent(error) && now() < deadline) await this.#wait(failoverTickMs);
+      if (!isOpen()) throw error;
+    }
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    clearInterval(this.#timer);
+    this.#wake();
+  }
+
+  /** Sends a call once it is safe, and again if its cluster becomes unavailable meanwhile. */
+  async run<Result>(call: LinkedCall<Result>): Promise<Result> {
+    const { namespace, write } = call;
+    const deadline = now() + call.timeoutMs;
+    let hasMoved = false;
+    let cluster = 0;
+    this.#used.add(namespace);
+    try {
+      for (let leftMs: number | undefined; ; leftMs = Math.max(1, deadline - now())) {
+        cluster = this.clusterFor(namespace);
+        const access = this.#access(call, cluster, deadline);
+        if (access === "wait") {
+          await this.#wait(deadline - now(), call.signal);
+          continue;
+        }
+        const result = await this.#attempt(call, cluster, access === "bypass", leftMs);
+        hasMoved ||= result === moved;
+        if (result === moved) continue;
+        if (write === undefined) return result;
+        const { link } = this.cluster(cluster).map.rules.get(namespace) ?? {};
+        // The abandoned attempt may take effect after the link's invalidation.
+        this.#record(cluster, write.change(result), !hasMoved && write.isForwarded(link, result));
+        return result;
+      }
+    } catch (error) {
+      if (write === undefined || !(error instanceof CacheError)) throw error;
+      // Even if the cluster refused it, the application has probably changed its database.
+      if (hasMoved || !isPermanent(error)) this.#record(cluster, write.change(), false);
+      if (!hasMoved || error.outcome !== "refused") throw error;
+      const text = `the write may have taken effect before the failover: ${error.message}`;
+      throw new CacheError("INDETERMINATE", text, { cause: error });
+    }
+  }
+
+  /** The cluster whose settings count. A client that starts in an outage lacks those of its own. */
+  #authority(): LinkedCluster {
+    return this.cluster(this.cluster(0).map.clusterId === "" ? this.active : 0);
+  }
+
+  /** @throws {CacheError} if the call would have to wait, and cannot */
+  #access<Result>(call: LinkedCall<Result>, cluster: number, deadline: number) {
+    const { namespace, keys, signal } = call;
+    const access = this.#machine.access(cluster, namespace, keys, now());
+    if (access !== "wait") return access;
+    const cause = this.#errors.get(namespace);
+    if (!this.#isClosed && !signal?.aborted && !isPermanent(cause) && now() < deadline) {
+      this.#workSoon();
+      return access;
+    }
+    if (call.mayBypass) return "bypass";
+    if (this.#isClosed) throw new CacheError("SHUTTING_DOWN", "this client is closed");
+    if (signal?.aborted) throw unbegunError(signal);
+    if (isPermanent(cause)) throw cause;
+    const text = "timed out while the client repeated its invalidations after a region failover";
+    throw new CacheError("DEADLINE_EXCEEDED", text, { cause });
+  }
+
+  #attempt<Result>(
+    call: LinkedCall<Result>,
+    cluster: number,
+    isBypassed: boolean,
+    timeoutMs: number | undefined,
+  ): Promise<Result | typeof moved> {
+    return new Promise((resolve, reject) => {
+      let hasLeft = false;
+      const leave = (): void => {
+        // An increment would otherwise be applied twice in the same cluster.
+        if (this.clusterFor(call.namespace) === cluster) return;
+        hasLeft = true;
+        this.#movable.delete(leave);
+        if (call.write) this.cluster(cluster).abandonedWrites++;
+        resolve(moved);
+      };
+      const pin = (): boolean => {
+        this.#movable.delete(leave);
+        return !hasLeft;
+      };
+      const ended = (): void => {
+        if (!pin() && call.write) this.cluster(cluster).abandonedWrites--;
+      };
+      const sent = call.send({ cluster, isBypassed, timeoutMs, pin });
+      this.#movable.add(leave);
+      sent.then(ended, ended);
+      sent.then(resolve, reject);
+    });
+  }
+
+  #record(cluster: number, change: Change, isForwarded: boolean): void {
+    this.changes++;
+    this.#machine.changed(cluster, change, isForwarded, now());
+  }
+
+  #wait(ms: number, signal?: AbortSignal): Promise<void> {
+    return new Promise((resolve) => {
+      const end = (): void => {
+        clearTimeout(timer);
+        stopListening?.();
+        this.#waiting.delete(end);
+        resolve();
+      };
+      const timer = setTimeout(end, Math.min(failoverMsMax, Math.max(1, ms)));
+      const stopListening = signal && whenAborted(signal, end);
+      this.#waiting.add(end);
+    });
+  }
+
+  #wake(): void {
+    for (const end of this.#waiting) end();
+    this.#waiting.clear();
+  }
+
+  /** The keys of all calls of this turn share one repetition. */
+  #workSoon(): void {
+    if (!this.#isWorkDue) nextTick(() => this.#work());
+    this.#isWorkDue = true;
+  }
+
+  #work(): void {
+    this.#isWorkDue = false;
+    if (this.#isClosed) return;
+    this.#machine.heard(this.active, this.cluster(this.active).access.health.answeredAt);
+    for (const task of this.#machine.ready(now())) void this.#perform(task);
+  }
+
+  async #perform(task: FailoverTask): Promise<void> {
+    if (task.kind === "switched") return this.#switched(task);
+    const { cluster } = task;
+    if (task.kind === "repeat") await this.#repeat(cluster, task.repetition);
+    else if (task.kind === "measure") this.#machine.measured(cluster, await this.#lags(cluster));
+    else this.#machine.probed(cluster, await this.#probe(cluster), now());
+    this.#workSoon();
+  }
+
+  #switched(event: Switch): void {
+    this.switches++;
+    this.#errors.clear();
+    // Closes the circuit breaker of `getOrLoad`, which the outage has opened.
+    this.cluster(event.to).access.parts.fallback.worked();
+    if (event.reason === "unavailable") for (const leave of this.#movable) leave();
+    this.#wake();
+    this.#onSwitch(event);
+  }
+
+  async #probe(number: number): Promise<ProbeResult> {
+    const cluster = this.cluster(number);
+    const result = await cluster.probe();
+    const first = this.#clusters.findIndex(({ map }) => map.clusterId === cluster.map.clusterId);
+    if (result !== "serving" || first === number) return result;
+    cluster.warn(new CacheError("INVALID_ARGUMENT", "an earlier entry names the same cluster"));
+    return "unready";
+  }
+
+  async #lags(number: number): Promise<LinkLag[] | undefined> {
+    const target = this.cluster(number);
+    if (target.map.clusterId === "") return undefined;
+    const lagOf = await target.lags().catch((error: unknown) => void target.warn(error));
+    if (lagOf === undefined) return undefined;
+    return this.#clusters.flatMap((from, source) =>
+      [...this.#used]
+        .filter((name) => from !== target && from.isLinked(name) && target.isLinked(name))
+        .map((namespace) => ({ source, namespace, lagMs: lagOf(from.map.clusterId, namespace) })),
+    );
+  }
+
+  async #repeat(cluster: number, repetition: Repetition): Promise<void> {
+    const { change } = repetition;
+    try {
+      await this.cluster(cluster).repeat(change);
+      this.#errors.delete(change.namespace);
+      this.#machine.repeated(cluster, repetition, true, now());
+    } catch (error) {
+      this.cluster(cluster).warn(error);
+      this.#errors.set(change.namespace, error);
+      this.#machine.repeated(cluster, repetition, false, now());
+    }
+    this.#wake();
+  }
+}

@@ -1,0 +1,97 @@
+// A client with a `fallback`, on real nodes: what moves and what stays. The simulator covers the
+// timing and the faults (`npm run chaos -- --scenario client-failover`).
+import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
+import { LinkProxy } from "../../jepsen-like/world/live/link-proxy.js";
+import { createUseCacheHandler } from "../../src/adapters/next.js";
+import { type Cache, type ConnectOptions, connect, text } from "../../src/sdk/index.js";
+import { eventually } from "../eventually.js";
+import { freePort } from "../support/port-block.js";
+import { type LinkedPair, startLinkedPair } from "./linked-pair.js";
+
+let pair: LinkedPair;
+beforeAll(async () => {
+  const linked = { link: "deletes" };
+  pair = await startLinkedPair({ pages: linked, crowded: { ...linked, max_bytes: "32mb" } });
+});
+afterAll(() => pair[Symbol.asyncDispose]());
+
+const itemsOf = (cache: Pick<Cache, "namespace">, name = "pages") =>
+  cache.namespace(name, { codec: text });
+
+/** A client in `eu`, which reaches its cluster through a proxy. */
+async function application(kind: "open" | "cut", more: ConnectOptions = {}) {
+  const port = await freePort();
+  const proxy = await LinkProxy.listen(port, Number(pair.eu.endpoints[0]?.split(":")[1]));
+  proxy.setShape({ kind });
+  const own = { endpoints: [`127.0.0.1:${port}`], endpointsOnly: true, timeoutMs: 30_000 };
+  const cache = await connect({ ...own, fallback: [{ endpoints: pair.us.endpoints }], ...more });
+  onTestFinished(() => cache.close().then(() => proxy.close()));
+  return { cache, proxy };
+}
+
+it("moves linked namespaces and calls in flight, and returns without an old value", async () => {
+  const { cache, proxy } = await application("open", { near: { maxBytes: "1mb" } });
+  const reasons: string[] = [];
+  cache.on("failover", ({ to, reason }) => reasons.push(`${to} ${reason}`));
+  const session = cache.session();
+  const [pages, crowded, remote] = [itemsOf(cache), itemsOf(cache, "crowded"), itemsOf(pair.us)];
+  for (const key of ["warm", "replaced", "deleted"]) await remote.set(key, "old", { tags: [key] });
+  await itemsOf(pair.us, "crowded").set("first", "old");
+  await itemsOf(pair.eu).set("warm", "old");
+  await pages.get("warm");
+  const { version } = await itemsOf(session).set("replaced", "new");
+  const { token } = session;
+  // These keys exceed the client's record.
+  await crowded.set("first", "new");
+  for (let at = 0; at < 270; at++) await crowded.set(`${at}`.padEnd(64_000), "");
+
+  proxy.setShape({ kind: "blackhole" });
+  let loads = 0;
+  const reused = Buffer.from("one");
+  const inFlight = [
+    pages.getOrLoad("loaded", () => `load ${++loads}`, { hardTimeout: "30s" }),
+    pages.delete("deleted"),
+    cache.namespace("pages").set("bytes", reused),
+  ];
+  reused.fill(0);
+  expect(await Promise.all(inFlight)).toMatchObject(["load 1", true, { stored: true }]);
+  const read = await itemsOf(session).getMany(["warm", "replaced", "deleted", "bytes"]);
+  expect([...read, session.token]).toEqual(["old", undefined, undefined, "one", token]);
+  expect(await crowded.get("first")).toBeUndefined();
+  expect(await crowded.getOrLoad("first", () => "loaded")).toBe("loaded");
+  expect(await pages.set("late", "v", { loadStamp: version })).toMatchObject({ stored: false });
+  const written = await pages.set("warm", "new");
+  expect((await pages.set("warm", "newer", { ifVersion: written.version })).stored).toBe(true);
+  await expect(itemsOf(cache, "default").get("k", { timeoutMs: 50 })).rejects.toThrow();
+
+  proxy.setShape({ kind: "open" });
+  await new Promise((resolve) => cache.on("failover", resolve));
+  expect(await pages.getMany(["warm", "replaced"])).toEqual([undefined, "new"]);
+  expect(await crowded.get("first")).toBe("new");
+  expect([loads, ...reasons]).toEqual([1, "1 unavailable", "0 recovered"]);
+}, 90_000);
+
+it("starts in the fallback, and shares Next.js entries with that region's instances", async () => {
+  const { cache } = await application("cut");
+  expect(cache.activeCluster).toBe(1);
+  const guest = createUseCacheHandler(cache, { namespace: "pages" });
+  const native = createUseCacheHandler(pair.us, { namespace: "pages" });
+  await eventually(async () => {
+    await guest.get("key", []);
+    const times = { timestamp: Date.now(), stale: 1, revalidate: 900, expire: 900 };
+    await guest.set("key", Promise.resolve({ value: new Blob([]).stream(), tags: [], ...times }));
+    for (const one of [guest, native]) expect(await one.get("key", ["path"])).toBeDefined();
+  });
+  await native.updateTags(["path"]);
+  for (const one of [guest, native]) expect(await one.get("key", ["path"])).toBeUndefined();
+});
+
+it.each([
+  ["127.0.0.1:1", "fallback must be an array"],
+  [[null], "fallback must be an array"],
+  [[{ endpoints: ["nowhere"] }], 'fallback[0]: endpoint "nowhere"'],
+  [new Array(7).fill({ endpoints: [] }), "at most 6"],
+])("rejects a malformed fallback (%#)", async (fallback, message) => {
+  const options = { endpoints: pair.eu.endpoints, fallback: fallback as never };
+  await expect(connect(options)).rejects.toThrow(message);
+});
