@@ -12,6 +12,8 @@ type Idle = {
   readonly view: ResolvedNamespace;
   /** The last invalidation of the whole namespace, which may be its first config. */
   readonly all: Sequence;
+  /** See {@link InvalidationStamps.createdAt}. */
+  readonly createdAt?: Sequence;
   /** The number of counted invalidations. */
   readonly invalidations: number;
 };
@@ -120,9 +122,9 @@ export class NamespaceTable {
     const isNewGeneration = before !== undefined && generation > before.generation;
     const used = this.#used.get(id);
     if (used === undefined) {
-      const { all = at.sequence, invalidations = 0 } = this.#idle.get(id) ?? {};
+      const first = { all: at.sequence, createdAt: at.sequence, invalidations: 0 };
       if (this.#idle.has(id)) this.#countIdle(id, -1);
-      this.#idle.set(id, { view, all, invalidations });
+      this.#idle.set(id, { ...(this.#idle.get(id) ?? first), view });
       this.#countIdle(id, 1);
     } else used.configure(view);
     if (isNewGeneration) this.invalidate(id, at);
@@ -291,9 +293,10 @@ export class NamespaceTable {
     if (other === undefined || other.id <= view.id) this.#byName.set(view.name, view);
   }
 
-  #build({ view, all }: Idle): Namespace {
+  #build({ view, all, createdAt }: Idle): Namespace {
     const namespace = new Namespace(view.id, view, this.#surroundings);
     namespace.stamps.invalidateAll(all);
+    namespace.stamps.createdAt = createdAt;
     return namespace;
   }
 }

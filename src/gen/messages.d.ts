@@ -10501,7 +10501,7 @@ export namespace cache {
 
             /**
              * With load_stamp: only tag and namespace invalidations prevent the write, not later deletes. May
-             * be ignored below cluster version 4.
+             * be ignored below cluster version 4. The load_stamp 1 then means the namespace's creation.
              */
             ignoreDeletes: boolean;
 
@@ -10593,7 +10593,7 @@ export namespace cache {
 
                 /**
                  * With load_stamp: only tag and namespace invalidations prevent the write, not later deletes. May
-                 * be ignored below cluster version 4.
+                 * be ignored below cluster version 4. The load_stamp 1 then means the namespace's creation.
                  */
                 ignoreDeletes?: (boolean|null)|undefined;
 

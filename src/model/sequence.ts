@@ -20,6 +20,12 @@ export const counterCeiling = countersPerEpoch - 2 ** 20;
 /** The sequence before the first record of every shard. */
 export const noSequence = 0 as Sequence;
 
+/**
+ * A load stamp from before every invalidation. With `ignoreDeletes`, it stands for the creation of
+ * the namespace, if the primary knows that.
+ */
+export const earliestStamp = 1;
+
 /** The first sequence of the epoch with this ordinal, which its EPOCH record has. */
 export function firstSequence(ordinal: number): Sequence {
   assert(

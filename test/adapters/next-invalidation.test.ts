@@ -402,6 +402,8 @@ describe("a page from the build", () => {
         const items = itemsOf(cache);
         for await (const key of items.keys()) await items.invalidateKeys([key], { local: true });
         expect(await stateOf(instance(cache), "/post")).toBe("miss");
+        await items.invalidateAll({ local: true });
+        expect(await stateOf(instance(cache), "/post")).toBe("miss");
       }
     });
 

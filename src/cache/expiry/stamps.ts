@@ -36,6 +36,8 @@ export class InvalidationStamps implements NamespaceStamps {
   floorRaisedAt = 0 as Sequence;
   newest = 0 as Sequence;
   forgotten = 0 as Sequence;
+  /** The namespace's first config. Tables lack it, so it is unknown after a snapshot. */
+  createdAt: Sequence | undefined = undefined;
   /**
    * The invalidation before `all`. Items that it killed may be freed once it is acknowledged, even
    * if further invalidations follow.

@@ -15,6 +15,7 @@ import type {
   TouchRequest,
 } from "../../model/data-request.js";
 import type { Sequence } from "../../model/ids.js";
+import { earliestStamp } from "../../model/sequence.js";
 import type { Evaluation } from "../../model/shard-store.js";
 import { none } from "../eviction/item-access.js";
 import { neverFresh } from "../expiry/expirations.js";
@@ -44,7 +45,9 @@ export function decideSet(
   const { namespace, last } = decision;
   const tags = request.tags.length < 2 ? request.tags : [...new Set(request.tags)];
   const insync = decision.isInsync(target.live !== none);
-  const { loadStamp, condition, ignoreDeletes } = request;
+  const { condition, ignoreDeletes } = request;
+  const isOldest = ignoreDeletes && request.loadStamp === earliestStamp;
+  const loadStamp = isOldest ? (namespace.stamps.createdAt ?? earliestStamp) : request.loadStamp;
   const lateBy =
     loadStamp === undefined ? 0 : outdatedBy(decision, target, loadStamp, tags, ignoreDeletes);
   if (lateBy > 0 || !decision.holds(condition, target)) {

@@ -2,6 +2,8 @@
 // calls. Those of a fallback cluster carry its number in their highest bits, so that the client
 // never uses them in another. Those of the client's own cluster, number 0, are unchanged.
 
+export { earliestStamp } from "../../model/sequence.js";
+
 /** A shard reaches this sequence number after 262,144 changes of its primary. */
 const span = 2 ** 50;
 
@@ -10,8 +12,6 @@ export const fallbacksMax = 6;
 
 /** A load stamp that every cluster accepts. It makes a write a fill, which links do not forward. */
 export const unconditionalStamp = Number.MAX_SAFE_INTEGER;
-/** A load stamp from before every invalidation. */
-export const earliestStamp = 1;
 
 /** 0 means "none" in every cluster. */
 export function marked(sequence: number, cluster: number): number {

@@ -170,7 +170,7 @@ export class FailoverMachine {
   #probeMs({ number, health }: Cluster, now: number): number {
     const { isDown, isSuspect } = this.#active.health;
     if (isSuspect) return isDown ? intervals.normal : intervals.urgent;
-    const isHeard = number === this.active && now < health.heardAt + intervals.normal;
+    const isHeard = number === this.active && now < health.heardAt + intervals.urgent;
     return isHeard || number > this.active ? intervals.relaxed : intervals.normal;
   }
 
