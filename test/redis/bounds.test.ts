@@ -56,6 +56,17 @@ it("reads no more requests of a client that leaves its replies unread", async ()
   await eventually(async () => expect(await keptForClients()).toBeLessThan(1000));
 });
 
+it("rejects a stream counter that it cannot store, and keeps the stream", async () => {
+  const setAdded = (count: number) => redis.call("XSETID", "s", "1-0", "ENTRIESADDED", count);
+  await redis.xadd("s", "1-0", "f", "v");
+  await expect(setAdded(2 ** 60)).rejects.toThrow("entries_added must be at most");
+  await setAdded(Number.MAX_SAFE_INTEGER);
+  await expect(redis.xadd("s", "2-0", "f", "v")).rejects.toThrow("entries_added must be at most");
+  await redis.call("XGROUP", "CREATE", "s", "g", "0", "ENTRIESREAD", 2 ** 60);
+  const read = await redis.xreadgroup("GROUP", "g", "c", "STREAMS", "s", ">");
+  expect(read?.flat(4)).toEqual(["s", "1-0", "f", "v"]);
+});
+
 it("cuts off a subscriber that does not read, and the others hear everything", async () => {
   const { socket, said } = await stranger();
   socket.write("SUBSCRIBE news\r\n");

@@ -70,31 +70,26 @@ function nextScore(
   return options.has("LT") && score >= present ? undefined : score;
 }
 
-/** ZADD. */
-export function addScores(items: Items, words: Args): Reply {
-  let options = noOptions;
+/** ZADD. @param implied options of the command itself */
+export function addScores(items: Items, words: Args, implied = noOptions): Reply {
+  let options = implied;
   let at = 2;
   while (shortInteger(words[at]) === undefined && addOptions.includes(upper(words[at]))) {
     options = new Set(options).add(upper(words[at++]));
   }
   const pairs = (words.length - at) / 2;
   if (pairs === 0 || !Number.isInteger(pairs)) throw new CommandError(syntaxError);
-  if (options.size > 0) checkAddOptions(options, pairs);
-  return setScores(items, words, at, options);
-}
-
-/** @param first the index of the first score */
-function setScores(items: Items, words: Args, first: number, options: AddOptions): Reply {
+  if (options !== implied) checkAddOptions(options, pairs);
   const key = words[1] ?? none;
   // A malformed score must fail the command before anything is changed.
-  const given = new Array<number>((words.length - first) / 2);
-  for (let i = 0; i < given.length; i++) given[i] = scoreOf(words[first + 2 * i]);
+  const given = new Array<number>(pairs);
+  for (let i = 0; i < given.length; i++) given[i] = scoreOf(words[at + 2 * i]);
   const scores = items.scores(key);
   const before = scores.size;
   let updated = 0;
   let last: number | undefined;
   for (let i = 0; i < given.length; i++) {
-    const member = textOf(words[first + 2 * i + 1] ?? none);
+    const member = textOf(words[at + 2 * i + 1] ?? none);
     const present = scores.get(member);
     last = nextScore(present, given[i] ?? 0, options);
     if (last === undefined || last === present) continue;
@@ -284,7 +279,7 @@ export const sortedSetCommands = itemCommands("sorted-set", {
   zincrby: [
     4,
     "Increments the score of a member.",
-    { writes: true, run: (items, words) => setScores(items, words, 2, onlyIncrement) },
+    { writes: true, run: (items, words) => addScores(items, words, onlyIncrement) },
   ],
   zrem: [
     -3,

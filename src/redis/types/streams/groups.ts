@@ -84,7 +84,9 @@ export class Groups {
 
   put({ name, lastId, entriesRead }: Group): void {
     const writer = new Writer(32).raw(idBytes(lastId));
-    writer.optional(entriesRead, (to, count) => to.varint(count));
+    writer.optional(entriesRead, (to, count) =>
+      to.varint(Math.min(count, Number.MAX_SAFE_INTEGER)),
+    );
     put(this.#facts, keyOf("g", name), writer.finishPooled());
   }
 

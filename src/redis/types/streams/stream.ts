@@ -3,7 +3,7 @@
 
 import { Reader } from "../../../base/binary.js";
 import { pooledBytes, pooledCopy } from "../../../base/byte-pool.js";
-import { bytesOf, CommandError } from "../args.js";
+import { bytesOf, CommandError, unsupported } from "../args.js";
 import type { Range } from "../collection-access.js";
 import type { EntryTree } from "../paged/entry-tree.js";
 import { putVarint, stringsBytes, varintBytes } from "../paged/page-text.js";
@@ -71,6 +71,9 @@ export class Stream {
   /** Writes the facts into their tree. Call it after changes, before the trees are stored. */
   finish(): void {
     const { lastId, maxDeletedId, entriesAdded } = this;
+    if (!Number.isSafeInteger(entriesAdded)) {
+      throw unsupported(`ERR entries_added must be at most ${Number.MAX_SAFE_INTEGER}`);
+    }
     const value = pooledBytes(32 + varintBytes(entriesAdded));
     putId(value, 0, lastId);
     putId(value, 16, maxDeletedId);
