@@ -149,7 +149,7 @@ it.skipIf(!hasPython)("Python writes, reads and invalidates with the proto alone
   const words = [example("python/client.py"), "greeting", "hello"];
   // The node is in this process, which must not wait.
   const { stdout, stderr } = await promisify(execFile)(python ?? "", words, { env });
-  expect(stdout).toMatch(/^hello, version \d+\n$/);
+  expect(stdout).toMatch(/^hello, version \d+\ngreeting: HIT\nabsent: MISS\n$/);
   expect(stderr).toBe("");
 });
 
@@ -176,5 +176,7 @@ it.skipIf(!hasGo)("Go writes, reads and invalidates with generated stubs", async
   const args = [example("go/main.go"), "-endpoint", node.address, "greeting", "hello"];
   const unoptimized = ["-gcflags=google.golang.org/...=-N -l", "-ldflags=-w"];
   const { stdout } = await run("go", ["run", ...unoptimized, ...args], { env });
-  expect(stdout).toMatch(/^hello, version \d+\nafter invalidation: MISS\n$/);
+  expect(stdout).toMatch(
+    /^hello, version \d+\ngreeting: HIT\nabsent: MISS\nafter invalidation: MISS\n$/,
+  );
 });

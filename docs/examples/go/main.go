@@ -1,5 +1,5 @@
-// Writes a value, reads it back and invalidates it. Package cachev1 is generated from
-// proto/cache/v1/cache.proto.
+// Writes a value, reads it alone and in a batch, and invalidates it. Package cachev1 is generated
+// from proto/cache/v1/cache.proto.
 package main
 
 import (
@@ -29,6 +29,20 @@ func main() {
 	get := &cachev1.GetRequest{Namespace: "default", Key: key}
 	item := must(cache.Get(ctx, get))
 	fmt.Printf("%s, version %d\n", item.Value, item.Version)
+
+	// A batch costs the server far less than one call per key. Each operation can fail on its own.
+	keys := [][]byte{key, []byte("absent")}
+	batch := &cachev1.BatchRequest{}
+	for _, key := range keys {
+		get := &cachev1.GetRequest{Namespace: "default", Key: key}
+		batch.Items = append(batch.Items, &cachev1.BatchItem{Operation: &cachev1.BatchItem_Get{Get: get}})
+	}
+	for i, result := range must(cache.Batch(ctx, batch)).Results {
+		if failure := result.GetError(); failure != nil {
+			log.Fatal(failure.Message)
+		}
+		fmt.Printf("%s: %s\n", keys[i], result.GetGet().Status)
+	}
 
 	// With an explicit scope, an empty list of tags removes nothing.
 	must(cache.Invalidate(ctx, &cachev1.InvalidateRequest{

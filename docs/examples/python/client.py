@@ -1,4 +1,4 @@
-"""Writes a value and reads it back. `cache_pb2` is made from proto/cache/v1/cache.proto."""
+"""Writes a value and reads it alone and in a batch. `cache_pb2` is generated from proto/cache/v1/cache.proto."""
 
 import os
 import sys
@@ -25,6 +25,15 @@ with grpc.insecure_channel(endpoint) as channel:
     found = call("Get", api.GetRequest(namespace="default", key=key), api.GetResponse)
     assert found.status == api.GetResponse.HIT and found.version == stored.version
     print(f"{found.value.decode()}, version {found.version}")
+
+    # A batch costs the server far less than one call per key. Each operation can fail on its own.
+    keys = [key, b"absent"]
+    gets = [api.BatchItem(get=api.GetRequest(namespace="default", key=one)) for one in keys]
+    batch = call("Batch", api.BatchRequest(items=gets), api.BatchResponse)
+    for one, result in zip(keys, batch.results):
+        if result.HasField("error"):
+            sys.exit(result.error.message)
+        print(f"{one.decode()}: {api.GetResponse.Status.Name(result.get.status)}")
 
     # Everything with the tag is gone on all nodes when this returns.
     tagged = api.InvalidateRequest(namespace="default", scope=api.InvalidateRequest.TAGS, tags=["python"])
