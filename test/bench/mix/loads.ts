@@ -1,15 +1,19 @@
-// Drives one server with one workload: raw Redis commands, BullMQ jobs or calls of the SDK.
+// Drives one server with one workload: raw Redis commands, BullMQ jobs or calls of the SDK
+// and their equivalents in Redis.
 
-import { setTimeout as delay } from "node:timers/promises";
+import { setTimeout as delay, setImmediate as nextTurn } from "node:timers/promises";
 import { Queue, Worker } from "bullmq";
 import { type CacheClient, text as textCodec } from "../../../src/sdk/index.js";
-import { batchOf, RespClient } from "./resp-client.js";
+import { batchOf, type Command, RespClient } from "./resp-client.js";
 import { type Fixture, scatter, sequence, text, type Workload } from "./workloads.js";
 
 /** A server, or all nodes of a cluster. */
 export type Subject = {
   readonly name: string;
+  /** The port that serves all keys; 0 = there is none. */
   readonly port: number;
+  /** The ports of Redis' primaries; empty for Holdfast. */
+  readonly primaries: readonly number[];
   readonly pids: readonly number[];
   readonly fixtures: Set<Fixture>;
   /** Operations so far, which numbers the next ones. */
@@ -102,30 +106,62 @@ function cacheOf(client: CacheClient) {
   return client.namespace("default", { codec: textCodec });
 }
 
-type SdkWorkload = {
+/** Sends commands to the primary that a number is assigned to. */
+type Send = (number: number, ...commands: Command[]) => Promise<void>;
+
+export type SdkWorkload = {
   readonly call: (cache: Cache, n: number) => Promise<unknown>;
   readonly prepare?: (cache: Cache, n: number) => Promise<unknown>;
+  /** The same with Redis. */
+  readonly peer: (send: Send, n: number) => Promise<unknown>;
+  readonly preparePeer?: (send: Send, n: number) => Promise<unknown>;
+  /** Whether Holdfast responds only after replicating, so that Redis needs WAIT. */
+  readonly awaitsReplica?: boolean;
   /** Calls in flight. Default: 32. */
   readonly width?: number;
 };
 
 const ttl = "1h";
+const rowOf = (n: number): number => scatter(n, 10_000);
+const set = (key: string): Command => ["SET", key, text, "EX", 3600];
 
 export const sdkWorkloads = {
-  "sdk-set": { call: (cache, n) => cache.set(`item:${scatter(n, 10_000)}`, text, { ttl }) },
+  "sdk-set": {
+    call: (cache, n) => cache.set(`item:${rowOf(n)}`, text, { ttl }),
+    peer: (send, n) => send(rowOf(n), set(`item:${rowOf(n)}`)),
+  },
   "sdk-set-tagged": {
     call: (cache, n) => {
-      const row = scatter(n, 10_000);
+      const row = rowOf(n);
       return cache.set(`row:${row}`, text, { ttl, tags: [`tenant:${row % 100}`, `row:${row}`] });
+    },
+    peer: (send, n) => {
+      const row = rowOf(n);
+      return Promise.all([
+        send(row, set(`row:${row}`), ["SADD", `tag:row:${row}`, `row:${row}`]),
+        send(row % 100, ["SADD", `tag:tenant:${row % 100}`, `row:${row}`]),
+      ]);
     },
   },
   "sdk-delete": {
     prepare: (cache, n) => cache.set(`doomed:${n}`, text),
     call: (cache, n) => cache.delete(`doomed:${n}`),
+    preparePeer: (send, n) => send(n, ["SET", `doomed:${n}`, text]),
+    peer: (send, n) => send(n, ["DEL", `doomed:${n}`]),
+    awaitsReplica: true,
   },
-  "sdk-load": { call: (cache, n) => cache.getOrLoad(`loaded:${n}`, async () => text, { ttl }) },
+  "sdk-load": {
+    call: (cache, n) => cache.getOrLoad(`loaded:${n}`, async () => text, { ttl }),
+    peer: async (send, n) => {
+      await send(n, ["GET", `loaded:${n}`], ["SET", `lock:${n}`, 1, "NX", "PX", 5000]);
+      await send(n, set(`loaded:${n}`), ["UNLINK", `lock:${n}`]);
+    },
+  },
   "sdk-invalidate-tag": {
-    call: (cache, n) => cache.invalidateTags([`row:${scatter(n, 10_000)}`]),
+    call: (cache, n) => cache.invalidateTags([`row:${rowOf(n)}`]),
+    // Redis has no tags. The cheapest substitute is a version counter per tag.
+    peer: (send, n) => send(rowOf(n), ["INCR", `version:${rowOf(n)}`]),
+    awaitsReplica: true,
     width: 1,
   },
 } satisfies Record<string, SdkWorkload>;
@@ -138,5 +174,37 @@ export function sdkLoad(client: CacheClient, { call, prepare, width = 32 }: SdkW
       return () => concurrently(width, numbers, (n) => call(cache, n));
     },
     [Symbol.asyncDispose]: () => Promise.resolve(),
+  };
+}
+
+/** Like a cluster client with automatic pipelining: one pipeline is in flight to each primary. */
+export async function routedLoad({ primaries }: Subject, workload: SdkWorkload): Promise<Load> {
+  const { peer, preparePeer, awaitsReplica, width = 32 } = workload;
+  const clients = await Promise.all(primaries.map((port) => RespClient.open(port)));
+  const tail: Command[] = awaitsReplica ? [["WAIT", 1, 30_000]] : [];
+  const routes = clients.map((client) => ({
+    client,
+    queued: [] as Command[],
+    last: Promise.resolve(),
+  }));
+  const send: Send = (number, ...commands) => {
+    const route = routes[scatter(number, routes.length)] as (typeof routes)[number];
+    if (route.queued.length === 0) {
+      route.last = route.last.then(async () => {
+        await nextTurn();
+        await route.client.send(batchOf([...route.queued.splice(0), ...tail]));
+      });
+    }
+    route.queued.push(...commands);
+    return route.last;
+  };
+  return {
+    async plan(numbers) {
+      if (preparePeer !== undefined) await concurrently(128, numbers, (n) => preparePeer(send, n));
+      return () => concurrently(width, numbers, (n) => peer(send, n));
+    },
+    async [Symbol.asyncDispose]() {
+      for (const client of clients) client[Symbol.dispose]();
+    },
   };
 }

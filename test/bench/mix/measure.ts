@@ -3,39 +3,48 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import { processorUsOfThread, processorUsOfThreads } from "../../support/machine.js";
-import { median, type Summary, summarize } from "../../support/samples.js";
-import { type Load, provide, type Subject } from "./loads.js";
+import { median, rounded, type Summary, summarize } from "../../support/samples.js";
+import { type Load, provide, respLoad, type Subject } from "./loads.js";
 import { batchOf, RespClient } from "./resp-client.js";
 import { common, sequence, type Workload } from "./workloads.js";
 
 export type Effort = {
-  /** Milliseconds of a server process's CPU time in one turn, and for compiling beforehand. */
+  /** Milliseconds of a server process's CPU time in one turn, and at most for warming up. */
   readonly turnMs: number;
-  readonly warmUpMs: number;
+  readonly warmUpMsMax: number;
   readonly turns: number;
+  readonly latencySeconds: number;
 };
 
 /** Bounds the memory for encoded requests. */
 const operationsMax = 64_000;
 const unit = 32;
 /** While the main threads have less of the CPU time, V8 is still compiling in others. */
-const warmMainShare = 0.9;
-const warmUpsMax = 5;
+const warmMainShare = 0.95;
+/** Compilation comes in bursts, so that share is taken over this many turns. */
+const calmTurns = 3;
 
 type Turn = { readonly us: number; readonly totalMs: number; readonly mainShare: number };
 
 class Runner {
   readonly #subject: Subject;
   readonly #load: Load;
+  readonly #turnMs: number;
+  readonly #warmUpMsMax: number;
   #count = 2 * unit;
 
-  constructor(subject: Subject, load: Load) {
+  constructor(subject: Subject, load: Load, { turnMs, warmUpMsMax }: Effort) {
     this.#subject = subject;
     this.#load = load;
+    // Redis needs less time for the same number of operations.
+    const scale =
+      subject.primaries.length === 0 ? subject.pids.length : subject.primaries.length / 4;
+    this.#turnMs = turnMs * scale;
+    this.#warmUpMsMax = warmUpMsMax * scale;
   }
 
-  /** Measures one turn, and adjusts the length of the next one to `targetMs`. */
-  async turn(targetMs: number): Promise<Turn> {
+  /** Measures one turn, and adjusts the length of the next one. */
+  async turn(): Promise<Turn> {
     const subject = this.#subject;
     const count = this.#count;
     const run = await this.#load.plan(sequence(count, (at) => subject.operations + at));
@@ -44,18 +53,26 @@ class Runner {
     await run();
     const { all, main } = await this.#used();
     const totalMs = (all - before.all) / 1000;
-    const next = Math.min(operationsMax, count * Math.min(8, targetMs / totalMs));
+    const next = Math.min(operationsMax, count * Math.min(8, this.#turnMs / totalMs));
     this.#count = unit * Math.ceil(next / unit);
     const mainShare = (main - before.main) / (all - before.all);
     return { us: (1000 * totalMs) / count, totalMs, mainShare };
   }
 
-  async warmUp(leastMs: number, turnMs: number): Promise<void> {
-    for (let spentMs = 0, isWarm = false; spentMs < leastMs * (isWarm ? 1 : warmUpsMax); ) {
-      const { totalMs, mainShare } = await this.turn(turnMs);
-      spentMs += totalMs;
-      isWarm = mainShare >= warmMainShare;
+  /** Runs until compilation has settled. False = it had not within the limit. */
+  async warmUp(): Promise<boolean> {
+    for (let spentMs = 0; spentMs < this.#warmUpMsMax; ) {
+      let [allMs, mainMs] = [0, 0];
+      while (allMs < calmTurns * this.#turnMs) {
+        const { totalMs, mainShare } = await this.turn();
+        allMs += totalMs;
+        mainMs += totalMs * mainShare;
+      }
+      // The first period may end before V8 has found anything to compile.
+      if (spentMs > 0 && mainMs >= warmMainShare * allMs) return true;
+      spentMs += allMs;
     }
+    return false;
   }
 
   /** Microseconds so far. Replicas finish after the client has its replies. */
@@ -67,27 +84,26 @@ class Runner {
   }
 }
 
-/** The median microseconds per operation of each subject. The first one is Holdfast. */
+/** The median microseconds per operation of each subject. */
 export async function cpuPerOperation(
   subjects: readonly Subject[],
   open: (subject: Subject) => Load | Promise<Load>,
-  { turnMs, warmUpMs, turns }: Effort,
-): Promise<number[]> {
+  effort: Effort,
+): Promise<{ readonly us: number[]; readonly isSettled: boolean }> {
   const loads: Load[] = [];
   try {
     const sides = [];
     for (const subject of subjects) {
       const load = await open(subject);
-      const isHoldfast = loads.push(load) === 1;
-      const runner = new Runner(subject, load);
-      const ms = isHoldfast ? turnMs * subject.pids.length : turnMs / 4;
-      await runner.warmUp(isHoldfast ? warmUpMs * subject.pids.length : ms / 2, ms);
-      sides.push({ runner, ms, samples: [] as number[] });
+      loads.push(load);
+      const runner = new Runner(subject, load, effort);
+      sides.push({ runner, isSettled: await runner.warmUp(), samples: [] as number[] });
     }
-    for (let turn = 0; turn < turns; turn++) {
-      for (const { runner, ms, samples } of sides) samples.push((await runner.turn(ms)).us);
+    for (let turn = 0; turn < effort.turns; turn++) {
+      for (const { runner, samples } of sides) samples.push((await runner.turn()).us);
     }
-    return sides.map(({ samples }) => median(samples));
+    const us = sides.map(({ samples }) => rounded(median(samples)));
+    return { us, isSettled: sides.every(({ isSettled }) => isSettled) };
   } finally {
     for (const load of loads) await load[Symbol.asyncDispose]();
   }
@@ -99,27 +115,55 @@ const latencyMix: readonly Workload[] = [
   ...[common.get, common.setex, common.get, common.hget, common.get, common.hset],
   ...[common.get, common.hgetall, common["mget-20"], common["multi-incr-expire"]],
 ];
-const warmUpSeconds = 3;
 
-/** The latency of each subject, from turns of one second. */
-export async function latencies(subjects: readonly Subject[], seconds: number): Promise<Summary[]> {
+export type Latencies = {
+  /** By subject. */
+  readonly cold: Summary[];
+  readonly warm: Summary[];
+  readonly isSettled: boolean;
+};
+
+/** The latency of servers that have just started and been filled, and again after warming up. */
+export async function latencies(
+  subjects: readonly Subject[],
+  effort: Effort,
+  isProxied: boolean,
+): Promise<Latencies> {
+  const mix: Workload = {
+    operation(n) {
+      const commands = latencyMix[n % latencyMix.length]?.operation(n) ?? [];
+      // twemproxy has no transactions, so all servers get their commands as a pipeline.
+      return isProxied && commands[0]?.[0] === "MULTI" ? commands.slice(1, -1) : commands;
+    },
+  };
+  for (const subject of subjects) for (const { needs } of latencyMix) await provide(subject, needs);
+  const cold = await inTurns(subjects, mix, effort.latencySeconds);
+  let isSettled = true;
+  for (const subject of subjects) {
+    await using load = await respLoad(subject, mix, 1);
+    if (!(await new Runner(subject, load, effort).warmUp())) isSettled = false;
+  }
+  return { cold, warm: await inTurns(subjects, mix, effort.latencySeconds), isSettled };
+}
+
+async function inTurns(
+  subjects: readonly Subject[],
+  mix: Workload,
+  seconds: number,
+): Promise<Summary[]> {
   const samples = subjects.map((): number[] => []);
-  for (let second = -warmUpSeconds; second < seconds; second++) {
-    for (const [at, subject] of subjects.entries()) {
-      const measured = await oneSecond(subject);
-      if (second >= 0) samples[at]?.push(...measured);
-    }
+  for (let second = 0; second < seconds; second++) {
+    for (const [at, one] of subjects.entries()) samples[at]?.push(...(await oneSecond(one, mix)));
   }
   return samples.map(summarize);
 }
 
 /** Sends requests on schedule, whether or not earlier ones have their replies. */
-async function oneSecond(subject: Subject): Promise<number[]> {
-  for (const { needs } of latencyMix) await provide(subject, needs);
+async function oneSecond(subject: Subject, { operation }: Workload): Promise<number[]> {
+  const batches = sequence(requestsPerSecond, () => batchOf(operation(subject.operations++)));
   const clients = await Promise.all(sequence(31, () => RespClient.open(subject.port)));
-  const batches = sequence(requestsPerSecond, (at) =>
-    batchOf(latencyMix[at % latencyMix.length]?.operation(subject.operations++) ?? []),
-  );
+  // Accepting the connections is not part of the measurement.
+  await Promise.all(clients.map((client) => client.load([["PING"]])));
   const times: Promise<number>[] = [];
   const start = performance.now();
   for (const [at, batch] of batches.entries()) {

@@ -1,27 +1,43 @@
 // `npm run bench:mix`: the server CPU time of what applications send, and the latency at a fixed
-// request rate, beside Redis and Valkey. `--only` takes parts and single workloads; `--idle N`
-// measures the cost of N idle connections instead.
+// request rate, beside Redis and Valkey in the same topology. `--only` takes parts and single
+// workloads; `--idle N` measures the cost of N idle connections instead.
 
 import { table } from "../../../cli/output/table.js";
 import { BenchCluster } from "../../support/cluster.js";
 import { type BenchResult, type BenchWish, runBench, say } from "../../support/command-line.js";
 import { holdfastVersion } from "../../support/machine.js";
-import { RedisProcess, redisPrograms } from "../../support/redis-server.js";
-import { rounded, type Summary } from "../../support/samples.js";
+import { redisPrograms } from "../../support/redis-server.js";
+import type { Summary } from "../../support/samples.js";
 import { idleBytesMax, measureIdle } from "./idle.js";
-import { jobDatabase, jobLoad, respLoad, type Subject, sdkLoad, sdkWorkloads } from "./loads.js";
-import { cpuPerOperation, type Effort, latencies, requestsPerSecond } from "./measure.js";
+import {
+  jobDatabase,
+  jobLoad,
+  respLoad,
+  routedLoad,
+  type SdkWorkload,
+  type Subject,
+  sdkLoad,
+  sdkWorkloads,
+} from "./loads.js";
+import {
+  cpuPerOperation,
+  type Effort,
+  type Latencies,
+  latencies,
+  requestsPerSecond,
+} from "./measure.js";
+import { Peer, portsPerPeer, proxyProgram } from "./peer.js";
 import { common, forwarded, other, type Workload } from "./workloads.js";
 
-const full = { turnMs: 250, warmUpMs: 2500, turns: 5, latencySeconds: 10 };
-const quick = { turnMs: 120, warmUpMs: 1200, turns: 3, latencySeconds: 3 };
+const full = { turnMs: 250, warmUpMsMax: 15_000, turns: 5, latencySeconds: 10 };
+const quick = { turnMs: 120, warmUpMsMax: 6000, turns: 3, latencySeconds: 3 };
 const pipelineDepth = 16;
 /** The ports of the first node's proxy listener and of the other servers, after the base port. */
 const [proxyOffset, peerOffset] = [50, 180];
 /** A node that shares its cores with the load must not lose its lease. */
 const leaseMs = 10_000;
 
-/** A tag invalidation writes to every shard. */
+/** Shows how the cost of a tag invalidation depends on the number of shards. */
 const wide = { name: "sdk-invalidate-tag-256", shards: 256 };
 
 /** The workloads of each part. */
@@ -34,8 +50,13 @@ const parts = {
 };
 
 /** Microseconds per operation, with Holdfast first. */
-type CpuRow = { readonly name: string; readonly depth: number; readonly us: readonly number[] };
-type LatencyRow = { readonly name: string; readonly summaries: readonly Summary[] };
+type CpuRow = {
+  readonly name: string;
+  readonly depth: number;
+  readonly us: readonly number[];
+  readonly isSettled: boolean;
+};
+type LatencyRow = Latencies & { readonly name: string };
 
 /** The newest installed version of each of Redis and Valkey. */
 function peerPrograms(): ReturnType<typeof redisPrograms> {
@@ -45,8 +66,13 @@ function peerPrograms(): ReturnType<typeof redisPrograms> {
   );
 }
 
-function subjectOf(name: string, port: number, pids: readonly number[]): Subject {
-  return { name, port, pids, fixtures: new Set(), operations: 0 };
+function subjectOf(
+  name: string,
+  port: number,
+  pids: readonly number[],
+  primaries: readonly number[] = [],
+): Subject {
+  return { name, port, primaries, pids, fixtures: new Set(), operations: 0 };
 }
 
 function holdfastOf(cluster: BenchCluster, basePort: number): Subject {
@@ -58,7 +84,7 @@ class Mix {
   readonly cpu: CpuRow[] = [];
   readonly latency: LatencyRow[] = [];
   readonly #wish: BenchWish;
-  readonly #effort: Effort & { readonly latencySeconds: number };
+  readonly #effort: Effort;
   readonly #wanted: ReadonlySet<string>;
 
   constructor(wish: BenchWish) {
@@ -73,28 +99,27 @@ class Mix {
   }
 
   async run(): Promise<void> {
-    const single = [...parts.common, ...parts.other, "latency-1-node"];
+    const single = [...parts.common, ...parts.other];
     await this.#on({ nodes: 1 }, single, async (all, cluster) => {
       await this.#commands(all, common);
       await this.#jobs(all, cluster);
       await this.#commands(all, other);
-      await this.#latency(all, "latency-1-node");
     });
-    const clustered = [...parts.proxy, ...Object.keys(sdkWorkloads), "latency-3-nodes"];
+    const clustered = [...parts.proxy, ...Object.keys(sdkWorkloads)];
     await this.#on({ nodes: 3 }, clustered, async (all, cluster) => {
-      await this.#commands(all, forwarded);
-      await this.#latency(all, "latency-3-nodes");
+      await this.#commands(all.filter(servesAllKeys), forwarded);
       for (const [name, workload] of Object.entries(sdkWorkloads)) {
-        await this.#measure(name, 1, all.slice(0, 1), () => sdkLoad(cluster.client, workload));
+        await this.#sdk(name, workload, all, cluster);
       }
     });
-    await this.#on({ nodes: 3, shards: wide.shards }, [wide.name], (all, { client }) => {
-      const open = () => sdkLoad(client, sdkWorkloads["sdk-invalidate-tag"]);
-      return this.#measure(wide.name, 1, all.slice(0, 1), open);
-    });
+    await this.#on({ nodes: 3, shards: wide.shards }, [wide.name], (all, cluster) =>
+      this.#sdk(wide.name, sdkWorkloads["sdk-invalidate-tag"], all, cluster),
+    );
+    await this.#latency("latency-1-node", 1);
+    await this.#latency("latency-3-nodes", 3);
   }
 
-  /** Starts the servers if a workload is wanted. Beside a cluster, each has a replica. */
+  /** Starts the servers if a workload is wanted. */
   async #on(
     size: { readonly nodes: number; readonly shards?: number },
     names: readonly string[],
@@ -104,32 +129,39 @@ class Mix {
     const { basePort } = this.#wish;
     await using cluster = await BenchCluster.start({ ...size, basePort, leaseMs, memory: "1gb" });
     const subjects = [holdfastOf(cluster, basePort)];
-    const servers: RedisProcess[] = [];
+    const peers: Peer[] = [];
     try {
       for (const { program, name } of peerPrograms()) {
-        const first = servers.length;
-        const port = basePort + peerOffset + first;
-        const primary = await RedisProcess.start({ program, port });
-        servers.push(primary);
-        if (size.nodes > 1) servers.push(await primary.startReplica(port + 1));
-        const pids = servers.slice(first).map(({ pid }) => pid);
-        subjects.push(subjectOf(name, port, pids));
+        const firstPort = basePort + peerOffset + peers.length * portsPerPeer;
+        const peer = new Peer();
+        peers.push(peer);
+        await peer.start(program, firstPort, size.nodes);
+        const primaries = peer.primaries.map(({ port }) => port);
+        subjects.push(subjectOf(name, peer.port ?? 0, peer.pids, primaries));
       }
       await measure(subjects, cluster);
     } finally {
-      for (const server of servers) await server[Symbol.asyncDispose]();
+      for (const peer of peers) await peer[Symbol.asyncDispose]();
     }
   }
 
   async #commands(subjects: readonly Subject[], all: Record<string, Workload>): Promise<void> {
     for (const [name, workload] of Object.entries(all)) {
       for (const depth of workload.isNeverPipelined ? [1] : [pipelineDepth, 1]) {
-        const open = (subject: Subject) => respLoad(subject, workload, depth);
-        // The pipelined run has compiled the command's code.
-        const isWarm = depth === 1 && !workload.isNeverPipelined;
-        await this.#measure(name, depth, subjects, open, isWarm ? 0.25 : 1);
+        await this.#measure(name, depth, subjects, (one) => respLoad(one, workload, depth));
       }
     }
+  }
+
+  #sdk(
+    name: string,
+    workload: SdkWorkload,
+    all: readonly Subject[],
+    { client }: BenchCluster,
+  ): Promise<void> {
+    return this.#measure(name, 1, all, (one) =>
+      one === all[0] ? sdkLoad(client, workload) : routedLoad(one, workload),
+    );
   }
 
   async #jobs(subjects: readonly Subject[], { client: { admin } }: BenchCluster): Promise<void> {
@@ -145,7 +177,7 @@ class Mix {
     await this.#measure("bullmq-job", 1, subjects, jobLoad, 5);
   }
 
-  /** @param warmUp a factor for the time that compiling takes */
+  /** @param warmUp a factor for the time that compiling may take */
   async #measure(
     name: string,
     depth: number,
@@ -154,24 +186,47 @@ class Mix {
     warmUp = 1,
   ): Promise<void> {
     if (!this.#wanted.has(name)) return;
-    const effort = { ...this.#effort, warmUpMs: warmUp * this.#effort.warmUpMs };
-    const us = (await cpuPerOperation(subjects, open, effort)).map(rounded);
+    const effort = { ...this.#effort, warmUpMsMax: warmUp * this.#effort.warmUpMsMax };
+    const { us, isSettled } = await cpuPerOperation(subjects, open, effort);
     say(`${name}, depth ${depth}: ${us.join(", ")} µs`);
-    this.cpu.push({ name, depth, us });
+    this.cpu.push({ name, depth, us, isSettled });
   }
 
-  async #latency(subjects: readonly Subject[], name: string): Promise<void> {
-    if (!this.#wanted.has(name)) return;
-    say(name);
-    this.latency.push({ name, summaries: await latencies(subjects, this.#effort.latencySeconds) });
+  /** It starts its own servers, which must be cold. */
+  #latency(name: string, nodes: number): Promise<void> {
+    return this.#on({ nodes }, [name], async (all) => {
+      say(name);
+      const measured = await latencies(all.filter(servesAllKeys), this.#effort, nodes > 1);
+      this.latency.push({ name, ...measured });
+    });
   }
 }
 
+function servesAllKeys({ port }: Subject): boolean {
+  return port !== 0;
+}
+
+/** Explains the marks and gaps in the tables. */
+function notesOn({ cpu, latency }: Mix, peers: number): string[] {
+  const notes: string[] = [];
+  if ([...cpu, ...latency].some(({ isSettled }) => !isSettled)) {
+    notes.push("~ Compilation had not settled when the warm-up reached its limit.");
+  }
+  if (peers === 0) notes.push("Skipped all comparisons: redis-server is not installed.");
+  else if (proxyProgram === undefined) {
+    notes.push("Comparisons through a proxy are skipped: install twemproxy (Debian: nutcracker).");
+  }
+  return notes;
+}
+
+const percentiles = ({ p50Ms, p99Ms }: Summary): string => `${p50Ms} / ${p99Ms}`;
 const right = (head: string) => ({ head: head.toUpperCase(), align: "right" }) as const;
 
 async function bench(wish: BenchWish): Promise<BenchResult> {
   if (wish.idle > 0) return benchIdle(wish);
   const peers = peerPrograms().map(({ name }) => name);
+  // Each server has a listener that kills it when this process exits.
+  process.setMaxListeners(64);
   const mix = new Mix(wish);
   await mix.run();
   const cpu = table(
@@ -179,16 +234,16 @@ async function bench(wish: BenchWish): Promise<BenchResult> {
       { head: "CPU PER OPERATION" },
       ...["pipeline", "µs", ...peers.map((n) => `× ${n}`)].map(right),
     ],
-    mix.cpu.map(({ name, depth, us: [own = 0, ...theirs] }) => [
-      ...[name, `${depth}`, own.toFixed(1)],
+    mix.cpu.map(({ name, depth, isSettled, us: [own = 0, ...theirs] }) => [
+      ...[isSettled ? name : `${name} ~`, `${depth}`, own.toFixed(1)],
       ...peers.map((_, at) => (theirs[at] === undefined ? "" : (own / theirs[at]).toFixed(1))),
     ]),
   );
   const latency = table(
     [{ head: `P50 / P99 MS AT ${requestsPerSecond}/S` }, ...["Holdfast", ...peers].map(right)],
-    mix.latency.map(({ name, summaries }) => [
-      name,
-      ...summaries.map(({ p50Ms, p99Ms }) => `${p50Ms} / ${p99Ms}`),
+    mix.latency.flatMap(({ name, cold, warm, isSettled }) => [
+      [`${name}, cold`, ...cold.map(percentiles)],
+      [`${name}, warm${isSettled ? "" : " ~"}`, ...warm.map(percentiles)],
     ]),
   );
   const tables = [mix.cpu.length > 0 ? [cpu] : [], mix.latency.length > 0 ? [latency] : []];
@@ -197,7 +252,7 @@ async function bench(wish: BenchWish): Promise<BenchResult> {
       holdfast: holdfastVersion(),
       ...Object.fromEntries(peers.map((n) => n.split(" "))),
     },
-    text: tables.flat().join("\n\n"),
+    text: [...tables.flat(), ...notesOn(mix, peers.length)].join("\n\n"),
     record: { servers: ["Holdfast", ...peers], cpu: mix.cpu, latency: mix.latency },
   };
 }
