@@ -12,6 +12,7 @@ import {
   parseDocument,
   visit,
 } from "yaml";
+import { pasteProblem, withLineFeeds } from "../src/base/yaml-text.js";
 import { canonicalName } from "../src/model/namespace-schema.js";
 import { type Policy, parsePolicy, type SettingTexts } from "../src/model/policy.js";
 import { type Grant, isRole, namespacesByRole, roles } from "../src/model/user.js";
@@ -39,12 +40,12 @@ export class PolicyFile {
     this.#name = name;
     // The failsafe schema keeps scalars as written: a namespace called 007 does not become 7.
     const options = { schema: "failsafe", prettyErrors: false, lineCounter: this.#counter };
-    // The parser does not take a lone CR for a line end.
-    const document = parseDocument(text.replace(/\r\n?/g, "\n"), options);
+    const document = parseDocument(withLineFeeds(text), options);
     for (const { code, message, pos } of document.errors) {
       const hint = code === "BAD_ALIAS" ? '; write * in quotes, as "*"' : "";
       const problem = code === "MULTIPLE_DOCS" ? "expected a single document" : message + hint;
-      this.#fail(this.#counter.linePos(pos[0]).line, `invalid YAML: ${problem}`);
+      const { line } = this.#counter.linePos(pos[0]);
+      this.#fail(line, `invalid YAML: ${pasteProblem(text, line) ?? problem}`);
     }
     if (isNull(document.contents)) this.#fail(1, "the file is empty");
     this.#resolveAliases(document);

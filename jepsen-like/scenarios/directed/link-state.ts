@@ -86,6 +86,8 @@ export const linkStateScenarios: readonly Directed[] = [
       links.changed(source, key, { by: "delete" });
       stage.runFor(1000);
       worker.destroy();
+      // Its last retry may still be on the way.
+      stage.runFor(300);
       worker.isRejected = false;
       links.finish({ allowsGaps: false });
     },

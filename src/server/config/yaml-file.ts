@@ -3,6 +3,7 @@
 import { readFileSync } from "node:fs";
 import { parse, YAMLParseError } from "yaml";
 import { savedText } from "../../base/saved-text.js";
+import { pasteProblem, withLineFeeds } from "../../base/yaml-text.js";
 import { UsageError } from "./flags.js";
 import { withVariables } from "./variables.js";
 
@@ -24,15 +25,14 @@ function parsed(path: string): unknown {
     throw new UsageError(`cannot read ${path}: ${(error as Error).message}`);
   }
   try {
-    // The parser does not take a lone CR for a line end.
-    const lines = text.replace(/\r\n?/g, "\n");
     // The parser's warnings quote lines of the file, which may hold passwords.
-    return parse(lines, { logLevel: "error" });
+    return parse(withLineFeeds(text), { logLevel: "error" });
   } catch (error) {
     // So do its errors, after a colon.
     const [problem = ""] = (error as Error).message.split(/: |:?\n| at line \d/, 1);
     const [start] = error instanceof YAMLParseError ? (error.linePos ?? []) : [];
+    const cause = pasteProblem(text, start?.line ?? 0) ?? problem;
     const place = start === undefined ? "" : ` at line ${start.line}, column ${start.col}`;
-    throw new UsageError(`cannot read ${path}: it is not valid YAML; ${problem}${place}`);
+    throw new UsageError(`cannot read ${path}: it is not valid YAML; ${cause}${place}`);
   }
 }

@@ -1,0 +1,31 @@
+// YAML as editors save it and as people paste it, in workers' files and in policies.
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, describe, expect, it } from "vitest";
+import { PolicyFile } from "../../cli/policy-file.js";
+import { readYaml } from "../../src/server/config/yaml-file.js";
+
+const folder = mkdtempSync(join(tmpdir(), "holdfast-yaml-"));
+const sample = "# comment\ncluster:\n  lease: 2s\n  home: eu\n";
+
+afterAll(() => rmSync(folder, { recursive: true }));
+
+function readWorkerText(text: string): object {
+  writeFileSync(join(folder, "link.yaml"), text);
+  return readYaml(join(folder, "link.yaml"), {});
+}
+
+describe.each([
+  ["a worker's file", readWorkerText],
+  ["a policy", (text: string) => new PolicyFile({ name: "policy.yaml", text }).policy],
+])("%s", (_what, read) => {
+  it.each(["\r", "\r\n"])("may end its lines with %j", (end) => {
+    expect(read(sample.replaceAll("\n", end))).toEqual({ cluster: { lease: "2s", home: "eu" } });
+  });
+
+  it("names what pasting has left in it", () => {
+    expect(() => read(["```yaml", sample, "```"].join("\n"))).toThrow("Markdown code fence");
+    expect(() => read(sample.replace(": ", ":\u00a0"))).toThrow("non-breaking space");
+  });
+});
