@@ -4,12 +4,13 @@
 
 import { byteText } from "../base/bytes.js";
 import { type Instant, instant, never } from "../base/time.js";
-import { type Heartbeat, type HeartbeatReply, Heartbeats } from "../changes/link/heartbeats.js";
+import { Heartbeats } from "../changes/link/heartbeats.js";
 import { Lane, type LaneOptions, type LaneTask } from "../changes/link/lane.js";
 import type { Batch, Names } from "../changes/link/name-set.js";
 import type { LogPosition } from "../changes/log-position.js";
 import { CacheError, type ErrorCode } from "../model/cache-error.js";
 import type { ShardId } from "../model/ids.js";
+import type { Heartbeat, HeartbeatReply } from "../model/links.js";
 import type { SlotRange } from "../model/shard-map.js";
 import { type FeedSource, InvalidationFeed } from "../sdk/near/invalidation-feed.js";
 import type { NearShard } from "../sdk/near/near-shard.js";

@@ -1,7 +1,6 @@
 // Registers a worker's links in its source cluster, so that receipts wait for them even while no
 // worker is running.
 
-import { adminServiceDefinition } from "../gen/services.js";
 import { CacheError } from "../model/cache-error.js";
 import { linkStateSince } from "../model/links.js";
 import type { CacheClient } from "../sdk/cache-client.js";
@@ -18,7 +17,7 @@ export async function register(
   const all = [...others, ...names].join(",");
   try {
     if (version < linkStateSince) await admin.setCluster({ links: all });
-    else await admin.calls.change(adminServiceDefinition.addLinks, { names: missing }, {});
+    else await admin.addLinks(missing);
     return others;
   } catch (cause) {
     const isDenied = cause instanceof CacheError && cause.code === "PERMISSION_DENIED";

@@ -2,10 +2,9 @@
 // on first use, because a worker must start and collect invalidations while a target is
 // unreachable.
 
-import type { Heartbeat, HeartbeatReply } from "../changes/link/heartbeats.js";
 import type { Names } from "../changes/link/name-set.js";
-import { invalidationServiceDefinition } from "../gen/services.js";
 import { CacheError } from "../model/cache-error.js";
+import type { Heartbeat, HeartbeatReply } from "../model/links.js";
 import { linkStateSince } from "../model/links.js";
 import { selfLink } from "../model/settings.js";
 import { CacheClient } from "../sdk/cache-client.js";
@@ -58,10 +57,8 @@ export class TargetCluster {
   async heartbeat(beat: Heartbeat): Promise<HeartbeatReply> {
     await this.connect();
     this.#checkIdentity();
-    const { linkHeartbeat } = invalidationServiceDefinition;
-    const request = { ...beat, rejected: [...beat.rejected] };
     try {
-      return await this.#client.admin.calls.retried(linkHeartbeat, request, { timeoutMs });
+      return await this.#client.admin.linkHeartbeat(beat, { timeoutMs });
     } catch (error) {
       if (!(error instanceof CacheError) || error.code !== "UNIMPLEMENTED") throw error;
       return { clocks: {}, missed: [] };

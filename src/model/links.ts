@@ -36,6 +36,23 @@ export function covers({ namespaces }: Pick<IncomingLink, "namespaces">, name: s
   return namespaces.includes("*") || namespaces.includes(name);
 }
 
+/** The target's monotonic clocks, by process. */
+type Clocks = Readonly<Record<string, number>>;
+
+/** See LinkHeartbeatRequest in cache.proto. */
+export type Heartbeat = {
+  readonly clusterId: string;
+  readonly name: string;
+  readonly address: string;
+  readonly replaces: string;
+  readonly clocks: Clocks;
+  readonly caughtUpAfterMs: number;
+  readonly rejected: readonly string[];
+  readonly flushed: boolean;
+};
+
+export type HeartbeatReply = { readonly clocks: Clocks; readonly missed: readonly string[] };
+
 /** How far a link's target has confirmed a shard's link log. */
 export const storedPosition = struct({
   link: text(),

@@ -2,30 +2,14 @@
 // may claim. Pure: the caller sends them, one at a time.
 
 import { after, type Instant, longAgo } from "../../base/time.js";
-
-/** The target's monotonic clocks, by process. */
-type Clocks = Readonly<Record<string, number>>;
-
-/** See LinkHeartbeatRequest in cache.proto. */
-export type Heartbeat = {
-  readonly clusterId: string;
-  readonly name: string;
-  readonly address: string;
-  readonly replaces: string;
-  readonly clocks: Clocks;
-  readonly caughtUpAfterMs: number;
-  readonly rejected: readonly string[];
-  readonly flushed: boolean;
-};
-
-export type HeartbeatReply = { readonly clocks: Clocks; readonly missed: readonly string[] };
+import type { Heartbeat, HeartbeatReply } from "../../model/links.js";
 
 const intervalMs = 1000;
 
 export class Heartbeats {
   /** The target has confirmed or rejected everything that the source had logged by then. */
   caughtUpAt: number = Number.NEGATIVE_INFINITY;
-  #clocks: Clocks = {};
+  #clocks: Heartbeat["clocks"] = {};
   #repliedAt: Instant;
   #dueAt: Instant = longAgo;
   #isInFlight = false;

@@ -8,6 +8,7 @@ import {
   originServiceDefinition as origins,
 } from "../../gen/services.js";
 import { CacheError } from "../../model/cache-error.js";
+import type { Heartbeat, HeartbeatReply } from "../../model/links.js";
 import { callUnary, checkArrival } from "../call/unary-call.js";
 import { type Key, keyBytes } from "../item-fields.js";
 import { type ClusterSettingsView, clusterSettingsOf } from "../map/cluster-view.js";
@@ -434,11 +435,20 @@ export class AdminClient {
   }
 
   /**
-   * For the requests of workers.
+   * Registers a link worker's targets in its source.
    * @internal
    */
-  get calls(): AdminCalls {
-    return this.#calls;
+  addLinks(names: string[]): Promise<ChangeView> {
+    return this.#calls.change(admin.addLinks, { names }, {});
+  }
+
+  /**
+   * Sends a link worker's heartbeat to its target.
+   * @internal
+   */
+  linkHeartbeat(beat: Heartbeat, options: AdminOptions): Promise<HeartbeatReply> {
+    const request = { ...beat, rejected: [...beat.rejected] };
+    return this.#calls.retried(invalidationServiceDefinition.linkHeartbeat, request, options);
   }
 
   /** Lists the connected origin workers, sorted by name. */

@@ -4,10 +4,10 @@
 
 import { double, list, message, pair, struct, text, type ValueOf } from "../../base/shape.js";
 import { after, earlier, type Instant } from "../../base/time.js";
-import type { Heartbeat, HeartbeatReply } from "../../changes/link/heartbeats.js";
 import { linkedIn } from "../../driver/shard/link-records.js";
 import type { NamespaceView } from "../../model/access.js";
 import { CacheError } from "../../model/cache-error.js";
+import type { Heartbeat, HeartbeatReply } from "../../model/links.js";
 import {
   covers,
   type IncomingLink,

@@ -1,10 +1,10 @@
 // A simulated `holdfast link`: the production code that forwards invalidations between clusters, on
 // simulated I/O, with a state file that survives restarts.
 
-import type { Heartbeat, HeartbeatReply } from "../../../../src/changes/link/heartbeats.js";
 import type { Names } from "../../../../src/changes/link/name-set.js";
 import { Link, type LinkPorts, type SavedLink } from "../../../../src/link/link.js";
 import { CacheError } from "../../../../src/model/cache-error.js";
+import type { Heartbeat, HeartbeatReply } from "../../../../src/model/links.js";
 import { selfLink } from "../../../../src/model/settings.js";
 import { NodeHealth } from "../../../../src/sdk/call/node-health.js";
 import { Router } from "../../../../src/sdk/map/router.js";
