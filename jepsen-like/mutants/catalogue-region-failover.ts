@@ -66,7 +66,7 @@ const byScenario: Readonly<Record<string, readonly Row[]>> = {
       "client-leaves-at-once",
       "failover-needs-outage",
       replaced("isLong && this.#failures > 1", "true"),
-      "one failed probe is no outage",
+      "a short outage causes no failover",
     ],
   ],
 };

@@ -1,5 +1,6 @@
 // A client with a `fallback`, on real nodes: what moves and what stays. The simulator covers the
 // timing and the faults (`npm run chaos -- --scenario client-failover`).
+import * as api from "@opentelemetry/api";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { LinkProxy } from "../../jepsen-like/world/live/link-proxy.js";
 import { createUseCacheHandler } from "../../src/adapters/next.js";
@@ -72,7 +73,14 @@ it("moves linked namespaces and calls in flight, and returns without an old valu
 }, 90_000);
 
 it("starts in the fallback, and shares Next.js entries with that region's instances", async () => {
-  const { cache } = await application("cut");
+  const counted: string[] = [];
+  const meter = {
+    createHistogram: () => ({ record: () => undefined }),
+    createCounter: (name: string) => ({ add: () => void counted.push(name) }),
+  };
+  const telemetry = { trace: api.trace, context: api.context, metrics: { getMeter: () => meter } };
+  const { cache } = await application("cut", { telemetry });
+  expect(counted).toEqual(["holdfast.client.failovers"]);
   expect(cache.activeCluster).toBe(1);
   const guest = createUseCacheHandler(cache, { namespace: "pages" });
   const native = createUseCacheHandler(pair.us, { namespace: "pages" });

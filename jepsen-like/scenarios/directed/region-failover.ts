@@ -172,7 +172,8 @@ const scripts: readonly Directed[] = [
     script(stage) {
       const { client, staysFor, movesTo, finish } = setUp(stage);
       client.unreachable.add(0);
-      staysFor(1100, "in a short outage");
+      client.isRefused = true;
+      staysFor(1800, "in a short outage");
       client.unreachable.clear();
       staysFor(2000, "after a short outage");
       const leader = stage.leader();

@@ -25,6 +25,7 @@ export type ClusterAccess = {
 
 /** An encoded HealthCheckResponse with the status SERVING. */
 const serving = Buffer.of(8, 1);
+const opensBeforeWarning = 12;
 const requestMs = 5000;
 /** No item has this tag. Its receipt has each shard's position, which later reads demand. */
 const fenceTag = "holdfast:failover";
@@ -35,6 +36,7 @@ export class LinkedCluster {
   abandonedWrites = 0;
   /** The node that the last probe found ready. */
   #ready: string | undefined;
+  #failedOpens = 0;
   #hasWarned = false;
 
   constructor(access: ClusterAccess) {
@@ -74,7 +76,9 @@ export class LinkedCluster {
       this.#ready = await askAround(ask, { addresses, now: parts.now, ...timing });
       return this.abandonedWrites > 0 ? "unready" : "serving";
     } catch (error) {
-      this.warn(error);
+      // A wrong address or CA looks like an outage that began before the client started.
+      const isUnknown = this.map.clusterId === "" && ++this.#failedOpens >= opensBeforeWarning;
+      this.warn(error, isUnknown);
       return result;
     }
   }
@@ -108,8 +112,8 @@ export class LinkedCluster {
   }
 
   /** Warns once of an error that will not pass by itself, so that no outage has to reveal it. */
-  warn(error: unknown): void {
-    if (this.#hasWarned || !isPermanent(error)) return;
+  warn(error: unknown, hasLasted = false): void {
+    if (this.#hasWarned || !(error instanceof Error) || !(hasLasted || isPermanent(error))) return;
     this.#hasWarned = true;
     const text = `failover cannot use the cluster at ${this.endpoints.join(", ")}`;
     process.emitWarning(`${text}: ${error.message}`, "HoldfastWarning");

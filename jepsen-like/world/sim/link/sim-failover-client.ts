@@ -38,6 +38,8 @@ export class SimFailoverClient {
   readonly #own = new Map<string, number>();
   /** The regions that this client alone cannot reach. */
   readonly unreachable = new Set<number>();
+  /** Whether requests to those fail at once, instead of timing out. */
+  isRefused = false;
   readonly switches: Switch[] = [];
   losesRepetitions = false;
   isStopped = false;
@@ -185,7 +187,10 @@ export class SimFailoverClient {
     const [from, to] = [this.#world.home, this.#world.regions[cluster] as LinkedRegion];
     this.#world.call<Result | undefined>(
       { from, to, timeoutMs },
-      (reply) => void (this.unreachable.has(cluster) || serve(to, reply)),
+      (reply) => {
+        if (!this.unreachable.has(cluster)) serve(to, reply);
+        else if (this.isRefused) reply(undefined);
+      },
       (result) => done(result instanceof Error ? undefined : result),
     );
   }
