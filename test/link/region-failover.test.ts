@@ -70,7 +70,7 @@ it("moves linked namespaces and calls in flight, and returns without an old valu
   expect(await pages.getMany(["warm", "replaced"])).toEqual([undefined, "new"]);
   expect(await crowded.get("first")).toBe("new");
   expect([loads, ...reasons]).toEqual([1, "1 unavailable", "0 recovered"]);
-}, 90_000);
+});
 
 it("starts in the fallback, and shares Next.js entries with that region's instances", async () => {
   const counted: string[] = [];
