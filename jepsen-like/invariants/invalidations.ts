@@ -1,6 +1,6 @@
 // Checks that a linearizable read that starts after an acknowledged invalidation never returns an
-// invalidated value, even across failovers (invariant I23). It compares sequence numbers for tags
-// and keys, and real time for flushes.
+// invalidated value, even across failovers (invariant I23). It compares real time, and for tags
+// also sequence numbers.
 
 import { utf8 } from "../../src/base/bytes.js";
 import { slotOf } from "../../src/model/slot.js";
@@ -37,11 +37,10 @@ export function isKilled(
   killer: Operation,
 ): boolean {
   if (answer.value === undefined) return false;
-  if (killer.action.f === "flush") {
-    const isBefore = write?.ending === "ok" && write.endedAt < killer.invokedAt;
-    // After a cold start a late attempt of the write may take effect again.
-    return isBefore && (write.answer?.version ?? 0) === answer.version;
-  }
+  const isBefore = write?.ending === "ok" && write.endedAt < killer.invokedAt;
+  // After a cold start a late attempt of the write may take effect again.
+  const isEarlier = isBefore && (write.answer?.version ?? 0) === answer.version;
+  if (killer.action.f === "flush") return isEarlier;
   if (killer.action.f !== "invalidate") return false;
   const { tag } = killer.action;
   if (tag !== "" && tag !== answer.value.split(":")[0]) return false;
@@ -50,5 +49,6 @@ export function isKilled(
   const part = killer.answer?.parts?.find(({ shard, slots }) =>
     slots === undefined ? shard === answer.shard : slots.lo <= slot && slot <= slots.hi,
   );
-  return part !== undefined && answer.version <= part.sequence;
+  // A shard that wrongly skips the tag reports a sequence before the write.
+  return part !== undefined && (isEarlier || answer.version <= part.sequence);
 }

@@ -53,9 +53,9 @@ const recoveredPart = 0.001;
 
 /** The part of memory that the stamps of tags may use. */
 const tagsPart = 1 / 16;
-/** The approximate bytes of a tag, and of each of its stamps, unused space included. */
+/** The approximate bytes of a tag, and of its logged and skipped stamps per replica. */
 const tagBytes = 64;
-const tagStampBytes = 10;
+const tagStampBytes = 14;
 /** Tags that every shard may remember, however little memory there is. */
 const tagsMin = 256;
 

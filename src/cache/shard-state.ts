@@ -32,6 +32,7 @@ import { NamespaceTable } from "./namespace-table.js";
 import type { NodeMemory } from "./node-memory.js";
 import { PageGroups } from "./page-groups.js";
 import type { TagOwner } from "./tags/tag-names.js";
+import { TagSkips } from "./tags/tag-skips.js";
 import { TagStamps } from "./tags/tag-stamps.js";
 import { WriteTimes } from "./write-times.js";
 
@@ -79,6 +80,7 @@ export class ShardState {
   readonly suspects: Suspects;
   keyStamps: KeyStamps;
   readonly tags: TagStamps;
+  readonly skips: TagSkips;
   readonly floors: TagFloors<TagOwner>;
   dedupe: DedupeTable;
   leases: LoadLeases;
@@ -129,6 +131,7 @@ export class ShardState {
     this.index = new HashIndex(this.items, this.memory.segments);
     this.keyStamps = new KeyStamps(limits.keyStampBuckets);
     this.tags = new TagStamps(memory.tags);
+    this.skips = new TagSkips(this);
     this.namespaces = new NamespaceTable(this);
     this.suspects = new Suspects(this.namespaces, memory.budgets);
     this.floors = new TagFloors({
@@ -275,6 +278,7 @@ export class ShardState {
     version: Sequence,
     writtenAt: ShardTime,
   ): void {
+    this.skips.written(namespace, fields.tags);
     this.#timesOf(version, key).note(version, writtenAt);
     const hash = hash32(key, namespace.seed);
     const present = this.find(namespace, key, hash);
@@ -549,6 +553,7 @@ export class ShardState {
     this.expirations = new Expirations();
     this.keyStamps = new KeyStamps(this.limits.keyStampBuckets);
     this.tags.clear();
+    this.skips.reset();
     this.dedupe.clear();
     this.leases.clear();
     this.links = new LinkLog();

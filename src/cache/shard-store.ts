@@ -84,6 +84,8 @@ export type ShardStoreOptions = StateBasis & {
 const tagsPerLook = 16;
 /** The number of tags may grow by this part until all items are checked. */
 const spareTagsPart = 1 / 8;
+/** Keeps the checks short in a shard that has few of the node's tags. */
+const ownTagsMin = 4096;
 
 const noSequence = 0 as Sequence;
 
@@ -139,6 +141,10 @@ export class CacheShardStore implements ShardStore {
     const namespace = namespaceOfPlain(this.#state, plain);
     if (namespace === undefined) return false;
     const item = findPlain(this.#state, namespace, plain);
+    const state = this.#state;
+    // The general path logs the record that the load stamp of this miss needs.
+    const isAtSkip = state.skips.skippedAt === state.last;
+    if (isAtSkip && (item === none || !state.isLive(namespace, item, plain.time))) return false;
     out.isHit = this.#answer(namespace, item, plain.hash, plain.time, out);
     return true;
   }
@@ -303,9 +309,7 @@ export class CacheShardStore implements ShardStore {
       default:
     }
     if (record.kind === "drop") this.#past.forget(record.namespace);
-    if (record.kind === "invalidate-tag" && !this.#state.floors.areNeeded) {
-      this.#forgetTags(sequence);
-    }
+    if (record.kind === "invalidate-tag") this.#forgetTags(sequence % tagsPerLook === 0);
     if (!mayExceedBudget(record)) return;
     // The primary may have freed more dead items than this copy so far.
     const namespace = this.#state.used(record.namespace);
@@ -322,6 +326,9 @@ export class CacheShardStore implements ShardStore {
   }
 
   sweep(acked: Sequence, max: number): number {
+    // The tags of other shards displace this one's, even if it logs nothing.
+    if (this.#state.memory.tags.size > this.#state.memory.tagsMax) this.#forgetTags(false);
+    this.#state.skips.trim();
     return this.#sweeper.sweep(acked, max);
   }
 
@@ -481,6 +488,10 @@ export class CacheShardStore implements ShardStore {
     return this.#state.links;
   }
 
+  get skips(): ShardStore["skips"] {
+    return this.#state.skips;
+  }
+
   exportTables(only?: NamespaceChoice): Uint8Array {
     return encodeTables(this.#state, only);
   }
@@ -558,6 +569,7 @@ export class CacheShardStore implements ShardStore {
     const left = this.#state;
     while (left.waitingItems?.moveSome(Number.POSITIVE_INFINITY) === false);
     left.namespaces.leaveBudgets();
+    left.skips.reset();
     this.#state = new ShardState(left);
     this.#sweeper = new Sweeper(this.#state);
     const children = [{ store: this, slots: kept }, ...parts];
@@ -599,6 +611,7 @@ export class CacheShardStore implements ShardStore {
     while (left.waitingItems?.moveSome(Number.POSITIVE_INFINITY) === false);
     this.#past.note(this.shard, this.stats());
     left.namespaces.leaveBudgets();
+    left.skips.reset();
     this.#state = new ShardState(left);
     this.#state.counts = left.counts;
     this.#state.leads = left.leads;
@@ -633,16 +646,18 @@ export class CacheShardStore implements ShardStore {
    * Drops the stamps of tags that are no longer needed. A stamp is needed as long as an item is
    * here that it killed. With too many tags, the items are checked sooner.
    */
-  #forgetTags(sequence: Sequence): void {
+  #forgetTags(mayHasten: boolean): void {
+    if (this.#state.floors.areNeeded) return;
     const { tags, memory, limits, index, namespaces } = this.#state;
     const tagsMax = Math.min(limits.tagsRememberedMax, memory.tagsMax);
-    const through = tags.leaving(tagsMax);
+    const through = tags.leaving(limits.tagsRememberedMax, memory.tagsMax);
     if (through === 0) return;
     // Without its stamp, a killed item would be alive again.
     if (this.#sweeper.clearedTo >= through) {
       tags.forget(through, (id, stamp) => namespaces.get(id)?.stamps.noteForgotten(stamp));
-    } else if (tags.size > tagsMax && sequence % tagsPerLook === 0) {
-      const part = tagsPerLook / (tagsMax * spareTagsPart);
+    } else if (mayHasten && (tags.size > tagsMax || memory.tags.size > memory.tagsMax)) {
+      const own = Math.min(tagsMax, Math.max(tags.size, ownTagsMin));
+      const part = tagsPerLook / (own * spareTagsPart);
       this.#sweeper.hasten(Math.ceil(index.size * part));
     }
   }

@@ -77,6 +77,7 @@ const methods = [
   "invalidation-long-poll",
   "answers-lost",
   "link-heartbeat",
+  "invalidate-5",
 ] as const;
 export type CallMethod = (typeof methods)[number];
 

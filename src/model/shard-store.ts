@@ -37,6 +37,7 @@ import type { SampledItem, SampleQuota, Steps } from "./statistics/item-sample.j
 import type { CurveCounts } from "./statistics/miss-curve.js";
 import type { NamespaceStats } from "./statistics/namespace-stats.js";
 import type { StepPages, StepWait } from "./step.js";
+import type { TagSkipping } from "./tag-skips.js";
 
 /** The result of a read. The caller reuses one object for all reads. */
 export class ReadResult {
@@ -263,6 +264,7 @@ export type LinkLogView = {
 export type ShardStore = {
   readonly shard: ShardId;
   readonly links: LinkLogView;
+  readonly skips: TagSkipping;
   /** Whether any item of the namespace may get this expiry without an evaluation. */
   mayRenewTo(namespace: NamespaceId, expiresAt: ShardTime, now: ShardTime): boolean;
 

@@ -20,7 +20,7 @@ export const metricHelp: Readonly<Record<string, string>> = {
   holdfast_hot_keys_weight: "Demand for hot keys as a fraction of node capacity; may exceed 1.",
   holdfast_invalid_items_dropped_total:
     "Items with invalid tags dropped from checkpoints or replication.",
-  holdfast_invalidations_total: "Invalidations of tags and of whole namespaces.",
+  holdfast_invalidations_total: "Tag and namespace invalidations, per shard that logs them.",
   holdfast_items_bytes: "Memory used by items.",
   holdfast_items_held_bytes: "Memory allocated for items, including free space.",
   holdfast_lease_confirmations_total: "Lease renewals confirmed by the Raft leader.",

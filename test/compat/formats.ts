@@ -45,7 +45,10 @@ import { nodeReport } from "../../src/service/admin/node-report.js";
 import { transferAnswer } from "../../src/service/admin/transfer-report.js";
 import { positionAnswer, positionQuestion } from "../../src/service/copy-reads.js";
 import { forwardAnswer, forwardFormats, forwardQuestion } from "../../src/service/forward.js";
-import { invalidateAnswer, invalidateQuestion } from "../../src/service/invalidation/fan-out.js";
+import {
+  invalidateAnswer,
+  invalidateQuestion,
+} from "../../src/service/invalidation/fan-out-message.js";
 import {
   decodeQuestion,
   encodeQuestion,

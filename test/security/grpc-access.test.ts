@@ -339,6 +339,7 @@ it("a session lets readers write nothing, whichever way a write takes", async ()
     () => refused.increment("k"),
     () => refused.touch("k", { ttl: 1000 }),
     () => refused.delete("k"),
+    () => refused.invalidateTags(["t"]),
   ]) {
     await expect(write()).rejects.toMatchObject({ code: "PERMISSION_DENIED" });
   }

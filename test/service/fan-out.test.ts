@@ -7,7 +7,7 @@ import { shardMapOf } from "../../src/control/state/shard-map-view.js";
 import { PeerCalls } from "../../src/driver/peer-calls.js";
 import type { Executed } from "../../src/driver/shard/shard-call.js";
 import { CacheError } from "../../src/model/cache-error.js";
-import type { DataRequest, InvalidateShardRequest } from "../../src/model/data-request.js";
+import type { DataRequest } from "../../src/model/data-request.js";
 import {
   configVersion,
   epoch,
@@ -45,9 +45,7 @@ const shards = Array.from({ length: shardCount }, (_, at): Shard => {
   };
 });
 const map = shardMapOf({ ...initialControlState, shards, mapVersion: mapVersion(5) });
-const requests = shards.map(({ slots }): InvalidateShardRequest => {
-  return { kind: "invalidate", namespace: "n", slots, tags: ["t"], soft: false, wait: "PRIMARY" };
-});
+const shared = { kind: "invalidate", namespace: "n", tags: ["t"], wait: "PRIMARY" } as const;
 
 function invalidated(request: DataRequest): Executed {
   if (request.kind !== "invalidate") throw new Error(`a ${request.kind} comes here`);
@@ -118,19 +116,30 @@ function stand(refused: number, clusterVersion: number) {
   return { fanOut, sent, alone, pass };
 }
 
-it.each([3, 4])("asks each node once, and retries failed shards (version %i)", async (version) => {
-  const { fanOut, sent, alone, pass } = stand(4, version);
-  const heard: number[] = [];
-  fanOut.execute(requests, instant(5000), (request, executed, isDelivered) => {
-    expect([executed.ok, isDelivered]).toEqual([true, false]);
-    heard.push(request.slots.lo / slotsEach);
-  });
-  expect(sent).toEqual(["n2", "n3"]);
-  await pass(10);
-  // n2 has answered for three of its four; what it refused was tried again.
-  expect(heard).toEqual([0, 2, 4, 6]);
-  expect(alone).toEqual([4]);
-  await pass(1000);
-  expect(alone).toEqual([4, 1, 3, 5, 7]);
-  expect(heard.toSorted()).toEqual([0, 1, 2, 3, 4, 5, 6, 7]);
-});
+it.each([3, 4, 5])(
+  "asks each node once, and retries failed shards (version %i)",
+  async (version) => {
+    const { fanOut, sent, alone, pass } = stand(4, version);
+    const heard: number[] = [];
+    fanOut.execute(shared, { deadline: instant(5000), maySkip: false }, (parts) => {
+      for (const { shard, ...part } of parts) {
+        const { slots } = shards[shard] ?? {};
+        expect(part).toMatchObject({
+          slots,
+          epoch: 5,
+          sequence: 7,
+          achieved: 1,
+          isDelivered: false,
+        });
+        heard.push(shard);
+      }
+    });
+    expect(sent).toEqual(["n2", "n3"]);
+    await pass(10);
+    // n2 has answered for three of its four; what it refused was tried again.
+    expect(alone).toEqual([4]);
+    await pass(version < 5 ? 1000 : 5000);
+    expect(alone).toEqual([4, 1, 3, 5, 7]);
+    expect(heard.toSorted()).toEqual([0, 1, 2, 3, 4, 5, 6, 7]);
+  },
+);

@@ -37,10 +37,22 @@ it("puts calls that arrive during a round into the next one, even for the same t
   add(["c"]);
   expect(started).toMatchObject([{ tags: "a,b", deadline: 990 }]);
   started[0]?.end();
-  turn();
+  for (const work of later) work();
   started[1]?.end();
   expect(results).toEqual(["a@0", "a,b@0", "a@1", "c@1"]);
   expect(later.size).toBe(0);
+});
+
+it("reunites callers that take turns", () => {
+  const { add, turn, started } = fixture();
+  add(["a"]);
+  turn();
+  for (const tag of ["b", "c", "d"]) add([tag]);
+  started[0]?.end();
+  turn();
+  add(["e"]);
+  turn();
+  expect(started.map(({ tags }) => tags)).toEqual(["a", "b,c,d,e"]);
 });
 
 it("does not wait for a stuck round", () => {

@@ -291,13 +291,14 @@ describe("the checks of a whole history", () => {
       key: "",
       answer: { parts: [{ shard: 0, sequence: 7 }] },
     };
-    const lines = (version: number) => [
-      set("red:1", [0, 1], version),
+    const lines = (version: number, endedAt = 5) => [
+      set("red:1", [0, endedAt], version),
       kill,
       get("red:1", [6, 7], version),
     ];
     expect(() => checkHistory(historyOf(lines(3)), tagged, facts)).toThrow(/I23/);
     expect(() => checkHistory(historyOf(lines(8)), tagged, facts)).not.toThrow();
+    expect(() => checkHistory(historyOf(lines(8, 1)), tagged, facts)).toThrow(/I23/);
   });
 
   it("finds an item that outlived a flush", () => {

@@ -51,6 +51,7 @@ import { serviceScenarios } from "./service-requests.js";
 import { slowBackupScenarios } from "./slow-backups.js";
 import { splitScenarios } from "./splits.js";
 import { stepScenarios } from "./steps.js";
+import { tagSkipScenarios } from "./tag-skips.js";
 import { tagScenarios } from "./tags.js";
 import { trackingScenarios } from "./tracking.js";
 import { upgradeScenarios } from "./upgrades.js";
@@ -91,6 +92,7 @@ export const directedScenarios: readonly Directed[] = [
   ...foundingScenarios,
   ...voterCareScenarios,
   ...tagScenarios,
+  ...tagSkipScenarios,
   ...upgradeScenarios,
   ...recoveryScenarios,
   ...restartScenarios,

@@ -66,8 +66,14 @@ function lease(stage: Stage, at: SimNode, item: ItemName, leaseMs = 10_000): num
 }
 
 /** The load ends late: it must change nothing, and the key must be free for a new load. */
-function endTooLate(stage: Stage, at: SimNode, item: ItemName, stamp: number): void {
-  const answer = answerText(call(stage, at, fillRequest(item, stamp)));
+function endTooLate(
+  stage: Stage,
+  at: SimNode,
+  item: ItemName,
+  stamp: number,
+  tags: string[] = [],
+): void {
+  const answer = answerText(call(stage, at, { ...fillRequest(item, stamp), tags }));
   stage.demand(answer === "SUPERSEDED", "load", `a load that was overtaken: ${answer}`);
   const read = call(stage, at, getRequest(item.key, "linearizable", item.namespace));
   const reply = read.kind === "reply" && read.reply.kind === "get" ? read.reply : undefined;
@@ -90,7 +96,7 @@ function overtakenBy(
       const stamp = lease(stage, primary, item);
       const done = answerText(call(stage, primary, kill(item, stage, shard)));
       stage.assume(!/^[A-Z]+_/.test(done), `${what} succeeds, not ${done}`);
-      endTooLate(stage, primary, item, stamp);
+      endTooLate(stage, primary, item, stamp, ["red"]);
     },
   };
 }
@@ -170,7 +176,7 @@ const handedOver: Directed = {
     stage.handOver(shard, heir);
     stage.eventually("a hand-over", () => stage.serves(heir, shard));
     endTooLate(stage, heir, changed, late);
-    const answer = answerText(call(stage, heir, fillRequest(kept, good)));
+    const answer = answerText(call(stage, heir, { ...fillRequest(kept, good), tags: [] }));
     stage.demand(answer === "STORED", "load", `a lease from before the hand-over: ${answer}`);
   },
 };

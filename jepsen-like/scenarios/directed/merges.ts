@@ -163,7 +163,7 @@ const staysDead: Directed = {
     keys.forEach((key, at) => {
       const answer = stage.get(key, { namespace: "tagged" });
       stage.demand(answer === undefined, "I23", `${key} is back after a merge: ${answer}`);
-      const late = setRequest(key, "late", { ...tagged, loadStamp: stamps[at] });
+      const late = setRequest(key, "late", { namespace: "tagged", loadStamp: stamps[at] });
       const said = answerText(call(stage, stage.leader(), late));
       stage.demand(said === "CONDITION_NOT_MET", "I23", `a late fill of ${key} was ${said}`);
     });

@@ -18,7 +18,7 @@ const stalenessMs = 1000;
 const mapMs = 300;
 
 /** A client with a near cache that reads only what the script requests. */
-function nearClient(
+export function nearClient(
   stage: Stage,
   asked: readonly SimNode[] = stage.others(),
   more: Pick<SimNearOptions, "readMode"> = {},
@@ -42,7 +42,7 @@ function nearClient(
 }
 
 /** Reads a key until this value of it is near. */
-function keep(stage: Stage, near: SimNear, item: readonly [string, string, string]): void {
+export function keep(stage: Stage, near: SimNear, item: readonly [string, string, string]): void {
   const [namespace, key, value] = item;
   for (let tries = 0; tries < 100; tries++) {
     if (near.near(namespace, key) === value) return;
@@ -53,7 +53,11 @@ function keep(stage: Stage, near: SimNear, item: readonly [string, string, strin
 }
 
 /** Checks repeatedly for a while that the value is never near. */
-function neverNear(stage: Stage, near: SimNear, item: readonly [string, string, string]): void {
+export function neverNear(
+  stage: Stage,
+  near: SimNear,
+  item: readonly [string, string, string],
+): void {
   const [namespace, key, old] = item;
   for (let looks = 0; looks < 200; looks++) {
     const value = near.near(namespace, key);

@@ -65,7 +65,11 @@ class Town {
         const row = this.database.read(key, this.source);
         if (lease !== undefined && row !== undefined) {
           scheduler.after(random.float() * 5, () => {
-            this.#ask(node.id, fillRequest({ namespace, key }, lease, row), () => undefined);
+            this.#ask(
+              node.id,
+              { ...fillRequest({ namespace, key }, lease, row), tags: [] },
+              () => undefined,
+            );
           });
         }
         scheduler.after(random.float() * 20, again);

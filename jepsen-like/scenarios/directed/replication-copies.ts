@@ -6,6 +6,7 @@ import type { DataRequest } from "../../../src/model/data-request.js";
 import type { Directed } from "./directed.js";
 import { answerText, call, castOf, getRequest, handTo, restart, setRequest } from "./parts.js";
 import type { Stage } from "./stage.js";
+import { awaitVersion4, withoutSkips } from "./tags.js";
 
 const mortal = (stage: Stage, key: string, ttlMs: number) =>
   ({ namespace: "mortal", key, action: { f: "set", value: stage.value(), ttlMs } }) as const;
@@ -74,7 +75,9 @@ const timeAhead: Directed = {
 const tables: Directed = {
   name: "replication-tables-caught-up",
   rule: "§6.5 a copy that caught up in full knows what was invalidated before it joined",
+  knobs: withoutSkips,
   script(stage) {
+    awaitVersion4(stage);
     const { shard, primary, backups } = castOf(stage);
     const [heir] = backups;
     const { slots } = stage.shard(shard);

@@ -1,6 +1,7 @@
 // Scenarios in which replicas have discarded an old tag invalidation to save memory (ADR 20). Its
 // items must stay invalid, and a load that began before it must be rejected, even by a new primary.
 
+import { thisRelease } from "../../world/sim/sim-network.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
 import {
@@ -18,6 +19,13 @@ import {
 import type { Stage } from "./stage.js";
 
 const namespace = "tagged";
+
+/** From cluster version 5 on, a new primary rejects all earlier tagged loads, whatever it knows. */
+export const withoutSkips = { release: { ...thisRelease, versions: { oldest: 1, newest: 4 } } };
+
+export function awaitVersion4(stage: Stage): void {
+  stage.until("version 4", () => stage.cluster.control.newest.clusterVersion === 4);
+}
 
 /** Invalidates tags, one after the other. */
 function invalidate(stage: Stage, shard: number, node: SimNode, tags: readonly string[]): void {
@@ -54,7 +62,9 @@ function endLoad(stage: Stage, node: SimNode, key: string, loadStamp: number, ta
 const loads: Directed = {
   name: "tags-forgotten-load",
   rule: "C3 a load that began before an invalidation that was forgotten comes too late",
+  knobs: withoutSkips,
   script(stage) {
+    awaitVersion4(stage);
     const { shard, primary, backups } = castOf(stage);
     const [heir] = backups;
     const key = stage.keyIn(shard);
@@ -91,7 +101,9 @@ const kills: Directed = {
 const takenBack: Directed = {
   name: "tags-taken-back",
   rule: "§6.5 a copy that rewinds knows again what was invalidated before the lost records",
+  knobs: withoutSkips,
   script(stage) {
+    awaitVersion4(stage);
     const cast = castOf(stage);
     const { shard, primary } = cast;
     const key = stage.keyIn(shard);

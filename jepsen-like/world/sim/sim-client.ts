@@ -7,7 +7,7 @@ import type { DataReply, DataRequest, RequestIdentity } from "../../../src/model
 import { clientId, type NodeId } from "../../../src/model/ids.js";
 import type { ShardMap } from "../../../src/model/shard-map.js";
 import { slotOf } from "../../../src/model/slot.js";
-import type { ReceiptPart } from "../../../src/service/invalidation/invalidation.js";
+import type { ReceiptPart } from "../../../src/service/invalidation/receipt-part.js";
 import type { Action, Answer, Ending, History, Operation } from "../../history.js";
 import type { Facts } from "./facts.js";
 import type { Scheduler } from "./scheduler.js";

@@ -8,7 +8,7 @@ import type { CacheError } from "../../../src/model/cache-error.js";
 import type { DataReply, DataRequest } from "../../../src/model/data-request.js";
 import type { NodeId } from "../../../src/model/ids.js";
 import type { ShardMap } from "../../../src/model/shard-map.js";
-import type { ReceiptPart } from "../../../src/service/invalidation/invalidation.js";
+import type { ReceiptPart } from "../../../src/service/invalidation/receipt-part.js";
 import type { SeenNamespace } from "../../admin-history.js";
 import { runPlain } from "./fast-path.js";
 import type { Scheduler } from "./scheduler.js";

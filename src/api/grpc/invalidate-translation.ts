@@ -5,11 +5,8 @@ import type { Instant } from "../../base/time.js";
 import { cache } from "../../gen/messages.js";
 import { countProblem, demand } from "../../model/argument-check.js";
 import { limits } from "../../model/limits.js";
-import type {
-  Invalidation,
-  InvalidationReceipt,
-  ReceiptPart,
-} from "../../service/invalidation/invalidation.js";
+import type { Invalidation, InvalidationReceipt } from "../../service/invalidation/invalidation.js";
+import type { ReceiptPart } from "../../service/invalidation/receipt-part.js";
 import type { Receipts, Trace } from "../../service/invalidation/receipts.js";
 import { keyField, namespaceName, refusal, tagsField } from "./request-fields.js";
 import { type CallContext, unary } from "./unary.js";

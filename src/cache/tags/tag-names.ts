@@ -1,5 +1,5 @@
 // The recently invalidated tags of all namespaces and shards on a node. Each text is stored once,
-// outside the heap, and has a small number. Every shard sees every tag, so without this a node
+// outside the heap, and has a small number. Every primary sees every tag, so without this a node
 // would store one copy of the text for each shard. Hot path: bench:tags.
 
 import { assert } from "../../base/assert.js";
@@ -37,8 +37,10 @@ export class TagNames {
   /** The lowest number that was never used. */
   #next = 1;
   #size = 0;
-  /** The memory for the stamps of all shards, which they report here. */
+  /** The memory for the stamps and filters of all shards, which they report here. */
   stampBytes = 0;
+  /** How many tags have ever been given a number. */
+  added = 0;
 
   /** The number of tags that have a number. */
   get size(): number {
@@ -140,6 +142,7 @@ export class TagNames {
     this.#owners[number] = owner.id;
     this.#starts[number] = this.#write(text);
     this.#size++;
+    this.added++;
     this.#insert(number);
     return number;
   }

@@ -21,6 +21,8 @@ const samplesMax = 1024;
 const forgottenPart = 1 / 4;
 /** The time between two marks. */
 const markMs = 60_000;
+/** A generation ends when this part of the node's tags is new. */
+const generationPart = 1 / 8;
 
 /** A tag's last invalidation. The number identifies the tag as long as it has this stamp. */
 export type TagStamp = { readonly number: number; readonly stamp: Sequence };
@@ -37,8 +39,11 @@ export class TagStamps {
   /** An earlier stamp of each tag with such changes: the last acknowledged one, if any. */
   #settled = new Map<number, Sequence>();
   /** The first invalidation of each minute, for as long as loads may take. */
-  #marks: { readonly time: ShardTime; readonly sequence: Sequence }[] = [];
-  /** Loads that began up to here have timed out. */
+  #marks: { readonly time: number; readonly sequence: Sequence }[] = [];
+  /** The newest stamp at times when the node had seen `added` tags. */
+  #generations: { readonly added: number; readonly stamp: Sequence }[] = [];
+  #newest = none;
+  /** Loads that began up to here have timed out, or their tags are displaced. */
   #outdated = none;
   /** Stamps up to here are forgotten once nothing needs them; 0 = not known. */
   #leaving = none;
@@ -94,6 +99,14 @@ export class TagStamps {
     this.#markTime(sequence, now);
   }
 
+  /** Like {@link invalidate}, for an invalidation without a record. It is never undone. */
+  note(owner: TagOwner, text: Uint8Array, stamp: Sequence, now: number): void {
+    const number = this.#names.find(owner, text);
+    if (number === 0) this.learn(owner, text, stamp);
+    else this.#set(number, stamp);
+    this.#markTime(stamp, now);
+  }
+
   /** Applies a record that forgets a tag's stamp. */
   drop(owner: TagOwner, tag: string, sequence: Sequence): void {
     const number = this.#names.find(owner, utf8(tag));
@@ -140,11 +153,12 @@ export class TagStamps {
 
   /**
    * Stamps up to here may be forgotten once all items that they killed are freed, because earlier
-   * loads have timed out, or because more than `max` tags have stamps. 0 = none.
+   * loads have timed out, or because the shard or the node has too many tags. 0 = none.
    */
-  leaving(max: number): Sequence {
+  leaving(max: number, nodeMax = Number.POSITIVE_INFINITY): Sequence {
+    this.#age(nodeMax);
     if (this.#leaving !== none) return this.#leaving;
-    if (this.#size > max) this.#leaving = this.endOf(forgottenPart);
+    if (this.#size > Math.min(max, nodeMax)) this.#leaving = this.endOf(forgottenPart);
     else if (this.#outdated !== none) this.#leaving = this.#outdated;
     this.#outdated = none;
     return this.#leaving;
@@ -188,6 +202,8 @@ export class TagStamps {
     this.#settled.clear();
     this.#acked = none;
     this.#marks = [];
+    this.#generations = [];
+    this.#newest = none;
     this.#outdated = none;
     this.#leaving = none;
   }
@@ -275,6 +291,7 @@ export class TagStamps {
     const page = this.#pages[at] ?? this.#addPage(at);
     const before = page[number % pageStamps]!;
     page[number % pageStamps] = stamp;
+    if (stamp > this.#newest) this.#newest = stamp;
     if (before === none && stamp !== none) {
       this.#names.useAgain(number);
       this.#size++;
@@ -309,7 +326,19 @@ export class TagStamps {
     }
   }
 
-  #markTime(sequence: Sequence, now: ShardTime): void {
+  /** Shards have different tags, so their own counts do not bound the node's memory. */
+  #age(nodeMax: number): void {
+    const { added } = this.#names;
+    const last = this.#generations.at(-1);
+    if (last !== undefined && added - last.added < nodeMax * generationPart) return;
+    this.#generations.push({ added, stamp: this.#newest });
+    while (added - (this.#generations[0]?.added ?? added) >= nodeMax) {
+      const stamp = this.#generations.shift()?.stamp ?? none;
+      if (stamp > this.#outdated) this.#outdated = stamp;
+    }
+  }
+
+  #markTime(sequence: Sequence, now: number): void {
     const last = this.#marks.at(-1);
     if (last === undefined || now - last.time >= markMs) this.#marks.push({ time: now, sequence });
     while (now - (this.#marks[0]?.time ?? now) >= limits.loadMsMax) {

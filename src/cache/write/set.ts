@@ -79,7 +79,7 @@ function marksLoads({ namespace, state }: Decision): boolean {
 
 /** The last record after a load began that makes its value outdated; 0 when it may be stored. */
 export function outdatedBy(
-  { state, namespace: { stamps, soft } }: Decision,
+  { state, namespace }: Decision,
   { hash }: Target,
   loadStamp: number,
   tags: readonly string[],
@@ -87,8 +87,10 @@ export function outdatedBy(
 ): number {
   // A stamp from before a merge may be the other shard's, so it is refused in either case.
   const deleted = ignoreDeletes ? state.past.tables.through : state.deletedAt(hash);
-  const softened = soft.of(loadStamp, tags)?.sequence ?? 0;
-  return Math.max(loadStamp < deleted ? deleted : 0, stamps.tooLateFor(loadStamp, tags), softened);
+  const softened = namespace.soft.of(loadStamp, tags)?.sequence ?? 0;
+  const invalidated = namespace.stamps.tooLateFor(loadStamp, tags);
+  const skipped = state.skips.tooLateFor(namespace, loadStamp, tags);
+  return Math.max(loadStamp < deleted ? deleted : 0, invalidated, softened, skipped);
 }
 
 /** A set without an origin's version keeps the highest known one, to go on refusing older ones. */

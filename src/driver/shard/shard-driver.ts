@@ -35,6 +35,7 @@ import {
   type ShardStore,
 } from "../../model/shard-store.js";
 import { slotOf } from "../../model/slot.js";
+import { tagSkipsSince } from "../../model/tag-skips.js";
 import type { ReplicationMessage } from "../../replication/message.js";
 import { Replica } from "../../replication/replica.js";
 import type { SealedParts } from "../../replication/sealed-copy.js";
@@ -95,6 +96,8 @@ export class ShardDriver {
   #tickedTo: Sequence = noSequence;
   /** The slot where the shard is split once it is released. */
   #cutAt: Slot | undefined;
+  /** Whether an earlier primary may still skip tag invalidations. */
+  #followsSkips = false;
 
   constructor(options: ShardDriverOptions) {
     this.#options = options;
@@ -222,6 +225,8 @@ export class ShardDriver {
     this.row.withdraw();
     const newEpoch = this.#record?.epoch !== shard.epoch;
     if (newEpoch) this.predecessorGoneAt = leaseEndOf(shard, state.settings, now);
+    if (newEpoch) this.store.skips.reset();
+    if (newEpoch) this.#followsSkips = shard.ordinal > 1 && state.clusterVersion >= tagSkipsSince;
     const wasPrimary = this.#isPrimary();
     this.#nodes = state.nodes;
     this.#record = shard;
@@ -269,7 +274,14 @@ export class ShardDriver {
   /** Whether this copy can answer requests as primary now. */
   mayServe(): boolean {
     // ⚑ released-serves-no-more
-    return this.replica.isPrimary() && this.#configs.loggedTo > 0 && this.hasLease();
+    const serves = this.replica.isPrimary() && this.#configs.loggedTo > 0 && this.hasLease();
+    // Not at the start of the epoch: replicas issue its load stamps while the old lease lasts.
+    // ⚑ new-primary-outdates-loads
+    if (serves && this.#followsSkips) {
+      this.#followsSkips = false;
+      this.store.skips.skipAll(this.replica.last());
+    }
+    return serves;
   }
 
   /** Whether lease and takeover wait allow the primary to answer at the present epoch now (§4). */
@@ -297,6 +309,10 @@ export class ShardDriver {
       return isTaken;
     }
     if (request.kind === "fill") this.#loads.returned(request);
+    // Replicas cannot advance their load stamps, so the next load would be rejected as well.
+    // ⚑ rejected-load-advances-stamp
+    if (request.kind === "set" && request.loadStamp !== undefined) this.#loadStamp(call.now);
+    if (request.kind === "step" && request.isRead) this.#loadStamp(call.now);
     const admitted = this.#admit(request, call.now);
     const isTaken = admitted !== undefined && this.#writes.run(admitted, call);
     this.#waits.serve();
@@ -631,6 +647,14 @@ export class ShardDriver {
     };
   }
 
+  /** The stamp of a load that begins now. It must exceed those from before a skipped tag. */
+  #loadStamp(now: Instant): Sequence {
+    const { store, replica } = this;
+    // ⚑ load-stamp-follows-skip
+    if (store.skips.skippedAt !== replica.last() || !replica.isPrimary()) return replica.last();
+    return this.#append([{ kind: "time", now: replica.shardTime(now) }], now);
+  }
+
   #getReply(hit: boolean, now: Instant): GetReply {
     const { replica } = this;
     const { self, mapVersion } = this.#options;
@@ -638,7 +662,7 @@ export class ShardDriver {
     const role = isPrimary ? "primary" : "backup";
     return replyToRead(this.#read, hit, {
       now: replica.shardTime(now),
-      last: replica.last(),
+      last: hit ? replica.last() : this.#loadStamp(now),
       servedBy: { node: self.node, role, lagMs: isPrimary ? 0 : this.#lagMs(now) },
       origin: { shard: this.shard, epoch: replica.epoch(), mapVersion: mapVersion() },
     });

@@ -1,113 +1,40 @@
-// Fans an invalidation out to many shards, with one request per node, since one per shard would
+// Fans an invalidation out to all shards, with one request per node, since one per shard would
 // cost more than the work itself. Invalidations are idempotent, so failed parts are retried.
+// Hot path: bench:mix.
 
-import {
-  bits8,
-  bytes,
-  counter,
-  flag,
-  list,
-  message,
-  sentAs,
-  struct,
-  text,
-  type ValueOf,
-  word,
-} from "../../base/shape.js";
 import { after, earlier, type Instant } from "../../base/time.js";
 import type { CallOutcome } from "../../driver/peer-calls.js";
-import type { Executed } from "../../driver/shard/shard-call.js";
-import { type InvalidateShardRequest, slotRange } from "../../model/data-request.js";
-import type { Epoch, NodeId } from "../../model/ids.js";
+import { skipTags, type TagProbe } from "../../driver/shard/tag-skipping.js";
+import { type NodeId, type ShardId, slot } from "../../model/ids.js";
+import type { Shard, SlotRange } from "../../model/shard-map.js";
+import { hashedTag, tagHomeOf, tagSkipsSince } from "../../model/tag-skips.js";
 import type { CacheService } from "../cache-service.js";
 import type { DataNode } from "../data-node.js";
 import { DirectCall } from "../direct-call.js";
-import { type ForwardAnswer, forwardAnswer, forwardAnswerShape } from "../forward.js";
 import type { ExecuteOptions } from "../request-context.js";
 import { hasFailed, resendTimer } from "../resends.js";
+import {
+  answerFormatOf,
+  answerFormats,
+  type FanOutQuestion,
+  invalidateQuestion,
+  type PartResult,
+  type SharedRequest,
+} from "./fan-out-message.js";
 import type { ReachObserver } from "./reach.js";
+import { confirmedPart, partOf, type ReceiptPart } from "./receipt-part.js";
 
-/** One shard's part, with the epoch in the sender's map. */
-type Part = { readonly epoch: Epoch; readonly request: InvalidateShardRequest };
-
-/** Called with the result of each part. */
-type Heard = (request: InvalidateShardRequest, executed: Executed, isDelivered: boolean) => void;
+/** Called with the result for the slots at an index of the question. */
+type Heard = (part: ReceiptPart, asked: SlotRange, at: number) => void;
 
 type Observer = Pick<ReachObserver, "concernsOthers" | "isDelivered">;
 
-const anyEpoch = 0 as Epoch;
+const anyEpoch = 0;
 
 /** Milliseconds that a node has for its parts. Those that it fails are tried one by one. */
 const answerMs = 1000;
 /** The share of the asker's time that the node may use: a stuck shard must not hide others. */
 const servedShare = 0.9;
-
-/** The fields that all parts share are sent only once. */
-const sentParts = struct({
-  namespace: text(),
-  tags: list(text()),
-  /** Bit 0 = soft. Bit 1 = local, from cluster version 4. Bit 2 = gap, from version 5. */
-  flags: bits8,
-  wait: word(["PRIMARY", "IN_SYNC"]),
-  parts: list(struct({ epoch: counter<Epoch>(), slots: slotRange })),
-});
-
-export const invalidateQuestion = message(
-  sentAs<readonly Part[], ValueOf<typeof sentParts>>(sentParts, {
-    to(parts) {
-      const {
-        namespace = "",
-        tags = [],
-        soft = false,
-        wait = "PRIMARY",
-        local,
-      } = parts[0]?.request ?? {};
-      const own = parts.map(({ epoch, request }) => ({ epoch, slots: request.slots }));
-      return {
-        namespace,
-        tags,
-        flags: (soft ? 1 : 0) | (local ? 2 : 0) | (local === "gap" ? 4 : 0),
-        wait,
-        parts: own,
-      };
-    },
-    from({ parts, flags, namespace, tags, wait }) {
-      const soft = (flags & 1) !== 0;
-      const local = flags & 4 ? "gap" : true;
-      return parts.map(({ epoch, slots }) => {
-        const request = { kind: "invalidate", namespace, slots, tags, wait, soft } as const;
-        return { epoch, request: flags & 2 ? { local, ...request } : request };
-      });
-    },
-  }),
-);
-
-/** The results of the parts, in the order of the request. */
-export const invalidateAnswer = message(
-  list(
-    sentAs<ForwardAnswer, Uint8Array>(bytes, {
-      to: forwardAnswer.encode,
-      from: forwardAnswer.decode,
-    }),
-  ),
-);
-
-/** `isDelivered`: every replica has applied the part, and no near cache or link needs it. */
-const partResult = struct({ answer: forwardAnswerShape, isDelivered: flag });
-type PartResult = ValueOf<typeof partResult>;
-
-const deliverySince = 4;
-const currentFormat = {
-  method: "invalidate-4",
-  ...message(list(partResult), undefined, deliverySince),
-} as const;
-const earlierFormat = {
-  method: "invalidate",
-  encode: (results: readonly PartResult[]) =>
-    invalidateAnswer.encode(results.map(({ answer }) => answer)),
-  decode: (payload: Uint8Array): readonly PartResult[] =>
-    invalidateAnswer.decode(payload).map((answer) => ({ answer, isDelivered: false })),
-} as const;
 
 export class FanOut {
   readonly #node: DataNode;
@@ -119,11 +46,17 @@ export class FanOut {
     this.#node = node;
     this.#cache = cache;
     this.#observer = observer;
-    for (const { method, encode } of [earlierFormat, currentFormat]) {
+    for (const { method, encode } of answerFormats) {
       node.calls.serve(method, ({ payload, remaining, reply }) => {
         const deadline = after(node.clock.now(), remaining * servedShare);
-        const parts = invalidateQuestion.decode(payload);
-        this.#serve(parts, deadline, (results) => reply(encode(results)));
+        const question = invalidateQuestion.decode(payload);
+        const { mapVersion } = node.map();
+        let open = question.parts.length;
+        const results = new Array<ReceiptPart>(open);
+        this.#run(question, { deadline, mayForward: false }, (part, _asked, at) => {
+          results[at] = part;
+          if (--open === 0) reply(encode(results, mapVersion));
+        });
       });
     }
     node.onStop(() => {
@@ -131,53 +64,70 @@ export class FanOut {
     });
   }
 
-  /** Carries out the parts of one invalidation. Calls `heard` once for each. */
-  execute(requests: readonly InvalidateShardRequest[], deadline: Instant, heard: Heard): void {
-    const map = this.#node.map();
-    const byNode = new Map<NodeId, Part[]>();
-    const here: Part[] = [];
-    for (const request of requests) {
-      const shard = map.shards[map.slotTable[request.slots.lo] ?? -1];
-      const to = shard?.primary?.node;
-      const isHere = shard === undefined || to === undefined || to === this.#node.self;
-      // Nobody waits for a region out of reach: the cache refuses these parts at once.
-      if (isHere || this.#node.isCutOffFrom(to)) here.push({ epoch: anyEpoch, request });
-      else {
-        const parts = byNode.get(to) ?? [];
-        parts.push({ epoch: shard.epoch, request });
-        byNode.set(to, parts);
-      }
+  /** Calls `done` once, with parts that cover all slots. The map must have shards. */
+  execute(
+    request: SharedRequest,
+    terms: { readonly deadline: Instant; readonly maySkip: boolean },
+    done: (parts: readonly ReceiptPart[]) => void,
+  ): void {
+    const { deadline } = terms;
+    const maySkip = terms.maySkip && this.#node.state.clusterVersion >= tagSkipsSince;
+    const { shards } = this.#node.map();
+    const options = { deadline, mayForward: true, epoch: anyEpoch };
+    const results: ReceiptPart[] = [];
+    let open = shards.length;
+    const heard = (part: ReceiptPart, asked: SlotRange): void => {
+      results.push(part);
+      // The shard was split in the meantime. The missing slots belong to another shard now ⚑.
+      // ⚑ invalidate-both-halves
+      const rest = restOf(asked, part.slots);
+      if (rest !== undefined) this.#route(request, rest, options, heard);
+      else if (--open === 0) done(results);
+    };
+    const byNode = new Map<NodeId, Shard[]>();
+    for (const shard of shards) {
+      const to = shard.primary?.node ?? this.#node.self;
+      const parts = byNode.get(to);
+      if (parts === undefined) byNode.set(to, [shard]);
+      else parts.push(shard);
     }
-    for (const [to, parts] of byNode) this.#ask(to, parts, deadline, heard);
-    this.#run(here, { deadline, mayForward: true }, heard);
+    let here: Shard[] = [];
+    for (const [to, parts] of byNode) {
+      // Nobody waits for a region out of reach: the cache refuses these parts at once.
+      if (to === this.#node.self || this.#node.isCutOffFrom(to)) here = here.concat(parts);
+      else this.#ask(to, { request, maySkip, parts }, deadline, heard);
+    }
+    this.#run({ request, maySkip, parts: here }, options, heard);
   }
 
-  #ask(to: NodeId, parts: readonly Part[], deadline: Instant, heard: Heard): void {
+  #ask(
+    to: NodeId,
+    question: Omit<FanOutQuestion, "parts"> & { readonly parts: readonly Shard[] },
+    deadline: Instant,
+    heard: (part: ReceiptPart, asked: SlotRange) => void,
+  ): void {
+    const { request, parts } = question;
     const { clock, calls, state } = this.#node;
     const serveBy = earlier(deadline, after(clock.now(), answerMs));
-    const payload = invalidateQuestion.encode(parts);
-    const { method, decode } = state.clusterVersion < deliverySince ? earlierFormat : currentFormat;
-    const map = this.#node.map();
+    const payload = invalidateQuestion.encode(question);
+    const { method, decode: read } = answerFormatOf(state.clusterVersion);
+    const { mapVersion } = this.#node.map();
+    const decode = (answer: Uint8Array): PartResult[] => read(answer, parts, mapVersion);
     const timer = resendTimer(this.#node, deadline);
     const isOverdue = (now: Instant): boolean =>
-      timer.isOverdue?.(now) === true ||
-      parts.some(({ request }) => {
-        const shard = map.shards[map.slotTable[request.slots.lo] ?? -1];
-        return shard !== undefined && hasFailed(this.#node, shard);
-      });
+      timer.isOverdue?.(now) === true || parts.some((shard) => hasFailed(this.#node, shard));
     let isConcluded = false;
     const conclude = (outcome: CallOutcome<readonly PartResult[]>): void => {
       if (isConcluded) return;
       isConcluded = true;
       const results = outcome.kind === "answered" ? outcome.answer : [];
-      parts.forEach(({ request }, at) => {
-        const { answer, isDelivered = false } = results[at] ?? {};
-        if (answer?.ok === true) heard(request, answer, isDelivered);
+      parts.forEach(({ slots }, at) => {
+        const result = results[at];
+        if (typeof result === "object") heard(result, slots);
         else {
-          const isUnclear = answer?.error.outcome === "indeterminate";
-          const isRepeated = isUnclear || outcome.kind === "timed-out";
+          const isRepeated = result === "indeterminate" || outcome.kind === "timed-out";
           const options = { deadline, isRepeated, mayForward: true, epoch: anyEpoch };
-          this.#cache.execute(request, options, (executed) => heard(request, executed, false));
+          this.#route(request, slots, options, heard);
         }
       });
     };
@@ -185,46 +135,85 @@ export class FanOut {
     calls.call({ to, method, payload, deadline, decode, serveBy, isOverdue, onResend }, conclude);
   }
 
-  #serve(
-    parts: readonly Part[],
-    deadline: Instant,
-    done: (results: readonly PartResult[]) => void,
+  /** Has one shard log the invalidation, with the cache's waiting and retries. */
+  #route(
+    request: SharedRequest,
+    slots: SlotRange,
+    options: ExecuteOptions,
+    heard: (part: ReceiptPart, asked: SlotRange) => void,
   ): void {
-    const results = new Array<PartResult>(parts.length);
-    let open = parts.length;
-    this.#run(parts, { deadline, mayForward: false }, (_request, executed, isDelivered, at) => {
-      const answer = executed.ok ? executed : { ...executed, shard: undefined };
-      results[at] = { answer, isDelivered };
-      if (--open === 0) done(results);
+    this.#cache.execute({ slots, ...request }, options, (executed) => {
+      heard(partOf(this.#node.map(), slots, executed), slots);
     });
   }
 
   /** Starts parts on local primaries. Only those that fail there need the cache's routing state. */
   #run(
-    parts: readonly Part[],
+    { request, maySkip, parts }: FanOutQuestion,
     { deadline, mayForward }: Pick<ExecuteOptions, "deadline" | "mayForward">,
-    done: (...result: [...Parameters<Heard>, at: number]) => void,
+    heard: Heard,
   ): void {
-    const [first] = parts;
-    if (first === undefined) return;
-    const now = this.#node.clock.now();
+    const node = this.#node;
+    const now = node.clock.now();
+    const map = node.map();
     const mayStart = now < deadline && !this.#isStopped;
-    const concernsOthers = this.#observer.concernsOthers(first.request, now);
-    parts.forEach(({ epoch, request }, at) => {
+    const concernsOthers = this.#observer.concernsOthers(request, now);
+    const isDelivered = (shard: ShardId, achieved: number): boolean =>
+      !concernsOthers && this.#observer.isDelivered(shard, achieved, now);
+    const log = (slots: SlotRange, epoch: number, tags: readonly string[], at: number): void => {
       const route = (started?: DirectCall): void => {
-        const options = { deadline, mayForward, epoch, started };
-        this.#cache.execute(request, options, (executed) => done(request, executed, false, at));
+        const options = { deadline, mayForward, epoch: mayForward ? anyEpoch : epoch, started };
+        this.#route(request, slots, options, (part) => heard(part, slots, at));
       };
       const call = new DirectCall(now, deadline);
-      if (!mayStart || !call.start(this.#node, request, epoch)) {
+      if (!mayStart || !call.start(node, { slots, ...request, tags }, epoch)) {
         route();
         return;
       }
       call.listen((executed) => {
         if (!executed.ok) return route(call);
-        const isDelivered = !concernsOthers && this.#observer.isDelivered(executed.reply, now);
-        done(request, executed, isDelivered, at);
+        const part = partOf(map, slots, executed);
+        const isSameMap = executed.reply.fence.mapVersion === map.mapVersion;
+        heard(
+          { ...part, isDelivered: isSameMap && isDelivered(part.shard, part.achieved) },
+          slots,
+          at,
+        );
       });
+    };
+    const probe = mayStart && maySkip ? this.#probeOf(request, now) : undefined;
+    parts.forEach(({ epoch, slots }, at) => {
+      const driver = node.shard(map.slotTable[slots.lo] as ShardId);
+      const held = probe && driver && skipTags(driver, epoch, probe);
+      if (driver?.record === undefined || held?.length !== 0) {
+        log(slots, epoch, held ?? request.tags, at);
+        return;
+      }
+      // Sessions and traces wait for the filter's base, from which on no item has had the tags.
+      const { base } = driver.store.skips;
+      const achieved = driver.replica.achieved(base);
+      const part = confirmedPart(
+        driver.record,
+        base,
+        achieved,
+        isDelivered(driver.shard, achieved),
+      );
+      heard(part, slots, at);
     });
   }
+
+  /** undefined = every shard must log the invalidation. */
+  #probeOf({ namespace, tags }: SharedRequest, now: Instant): TagProbe | undefined {
+    const id = this.#node.state.namespaces.get(namespace)?.id;
+    if (tags.length === 0 || id === undefined) return undefined;
+    // A skip is a read: without a lease, a successor may have stored the tag.
+    // ⚑ skip-needs-lease
+    if (this.#node.leased(now, 0) === undefined) return undefined;
+    return { id, home: tagHomeOf(namespace), tags: tags.map(hashedTag), now };
+  }
+}
+
+/** The requested slots that the answering shard does not own. */
+function restOf(asked: SlotRange, reached: SlotRange): SlotRange | undefined {
+  return reached.hi >= asked.hi ? undefined : { lo: slot(reached.hi + 1), hi: asked.hi };
 }

@@ -2,15 +2,9 @@
 // the result for each shard (PROTOCOL §9).
 
 import { after, type Instant } from "../../base/time.js";
-import type { Executed } from "../../driver/shard/shard-call.js";
 import { countProblem, type Problem, tagsProblem } from "../../model/argument-check.js";
 import { CacheError } from "../../model/cache-error.js";
-import type {
-  DataRequest,
-  DeleteRequest,
-  InvalidateShardRequest,
-} from "../../model/data-request.js";
-import { type ShardId, slot } from "../../model/ids.js";
+import type { InvalidateShardRequest } from "../../model/data-request.js";
 import { limits } from "../../model/limits.js";
 import { linkStateSince } from "../../model/links.js";
 import type { SlotRange } from "../../model/shard-map.js";
@@ -22,6 +16,7 @@ import { OneSlots } from "../one-slots.js";
 import { FanOut } from "./fan-out.js";
 import { PeerPolls } from "./peer-polls.js";
 import { ReachObserver } from "./reach.js";
+import { partOf, type ReceiptPart } from "./receipt-part.js";
 import { appliedMsOf, Receipts } from "./receipts.js";
 import { Rounds } from "./rounds.js";
 import { Subscriptions } from "./subscriptions.js";
@@ -48,19 +43,6 @@ export type Invalidation = {
   readonly trace?: TraceContext | undefined;
 };
 
-/** One part of a receipt: a confirmed position, or the reason why there is none. */
-export type ReceiptPart = {
-  readonly shard: ShardId;
-  readonly slots: SlotRange;
-  /** 0 when not confirmed. */
-  readonly epoch: number;
-  readonly sequence: number;
-  readonly achieved: number;
-  readonly error: CacheError | undefined;
-  /** Nodes and near caches that did not confirm in time. */
-  readonly missing: readonly string[];
-};
-
 /** The result of an invalidation. `complete` = all affected slots confirmed it. */
 export type InvalidationReceipt = {
   /** For {@link Receipts.trace}. */
@@ -76,8 +58,6 @@ export type Invalidated =
   | { readonly ok: true; readonly receipt: InvalidationReceipt }
   | { readonly ok: false; readonly error: CacheError };
 
-type PartRequest = InvalidateShardRequest | DeleteRequest;
-
 /** Milliseconds for which an invalidation is followed for traces, when no caller waits for it. */
 const traceMs = 10_000;
 /** Milliseconds of the caller's time that are reserved for the answer. */
@@ -88,6 +68,8 @@ export class InvalidationService {
   readonly #cache: CacheService;
   readonly #fanOut: FanOut;
   readonly #rounds: Rounds<Invalidation, Invalidated>;
+  /** Those that wait for more than the in-sync replicas, which must not delay the others. */
+  readonly #slowRounds: Rounds<Invalidation, Invalidated>;
   #isStopped = false;
   readonly #slots: OneSlots;
   /** The near caches that follow this node's shards. */
@@ -106,9 +88,11 @@ export class InvalidationService {
     this.#fanOut = new FanOut(node, cache, observer);
     this.receipts = new Receipts(node, observer);
     this.#rounds = new Rounds(node.timers, (round, respond) => this.#run(round, respond));
+    this.#slowRounds = new Rounds(node.timers, (round, respond) => this.#run(round, respond));
     node.onStop(() => {
       this.#isStopped = true;
       this.#rounds.flush();
+      this.#slowRounds.flush();
     });
   }
 
@@ -141,53 +125,52 @@ export class InvalidationService {
     if (problem !== undefined) {
       respond({ ok: false, error: new CacheError(problem.code, problem.message) });
     } else if (invalidation.tags.length === 0 || this.#isStopped) this.#run(invalidation, respond);
-    else this.#rounds.add(groupOf(invalidation), invalidation, respond);
+    else {
+      const rounds = waitsBeyondInSync(invalidation) ? this.#slowRounds : this.#rounds;
+      rounds.add(groupOf(invalidation), invalidation, respond);
+    }
   }
 
   #run(invalidation: Invalidation, respond: (result: Invalidated) => void): void {
-    const { namespace, keys, soft, deadline } = invalidation;
-    const shardParts = keys.length > 0 ? [] : this.#shardParts(invalidation);
-    let open = keys.length + shardParts.length;
-    if (open === 0) {
-      const message = "the cluster has no shards yet";
-      respond({ ok: false, error: new CacheError("NO_PRIMARY", message) });
-      return;
-    }
-    const parts: ReceiptPart[] = [];
+    const { namespace, keys, tags, soft, deadline } = invalidation;
     const began = this.#node.clock.now();
-    const { shards, mapVersion } = this.#node.map();
-    let needsFollowing = waitsBeyondInSync(invalidation);
-    const finish = (): void => {
-      if (needsFollowing) this.#finish(invalidation, began, parts, respond);
-      else {
+    const { shards } = this.#node.map();
+    const waits = waitsBeyondInSync(invalidation);
+    const finish = (parts: readonly ReceiptPart[]): void => {
+      if (waits || parts.some(({ isDelivered }) => !isDelivered)) {
+        this.#finish(invalidation, began, parts, respond);
+      } else {
         const id = this.receipts.addDelivered({ namespace, began, parts }, shards);
         respond({ ok: true, receipt: receiptOf(id, parts, new Map()) });
       }
     };
-    const heard = (request: PartRequest, executed: Executed, isDelivered = false): void => {
-      // Under another map, the primary may have counted other replicas than `shards` lists.
-      const isSameMap = executed.ok && executed.reply.fence.mapVersion === mapVersion;
-      if (!isDelivered || !isSameMap) needsFollowing = true;
-      parts.push(this.#part(request, executed));
-      // The shard was split in the meantime. The missing slots belong to another shard now ⚑.
-      // ⚑ invalidate-both-halves
-      const rest = restOf(request, executed);
-      if (rest !== undefined) this.#fanOut.execute([rest], deadline, heard);
-      else if (--open === 0) finish();
-    };
+    if (keys.length > 0) this.#deleteKeys(invalidation, finish);
+    else if (shards.length === 0) {
+      respond({ ok: false, error: new CacheError("NO_PRIMARY", "the cluster has no shards yet") });
+    } else {
+      const wait = invalidation.wait === "PRIMARY" ? "PRIMARY" : "IN_SYNC";
+      const scope = this.#scope(invalidation);
+      const request = { kind: "invalidate", namespace, tags, wait, soft, ...scope } as const;
+      // Such a wait also covers all earlier changes, so it needs the end of each shard's log.
+      // ⚑ barrier-logs-everywhere
+      const maySkip = !waits;
+      this.#fanOut.execute(request, { deadline, maySkip }, finish);
+    }
+  }
+
+  #deleteKeys(invalidation: Invalidation, done: (parts: readonly ReceiptPart[]) => void): void {
+    const { namespace, keys, soft, deadline } = invalidation;
     const options = { deadline, mayForward: true, epoch: 0 };
+    const scope = this.#scope(invalidation);
+    const parts: ReceiptPart[] = [];
     for (const named of keys) {
       const key = this.#slots.stored(namespace, named);
-      const request = {
-        kind: "delete",
-        namespace,
-        key,
-        soft,
-        ...this.#scope(invalidation),
-      } as const;
-      this.#cache.execute(request, options, (executed) => heard(request, executed));
+      const request = { kind: "delete", namespace, key, soft, ...scope } as const;
+      this.#cache.execute(request, options, (executed) => {
+        parts.push(partOf(this.#node.map(), slotsOfKey(key), executed));
+        if (parts.length === keys.length) done(parts);
+      });
     }
-    this.#fanOut.execute(shardParts, deadline, heard);
   }
 
   /** All shards have answered. Waits for the further copies that the caller asked for. */
@@ -246,30 +229,6 @@ export class InvalidationService {
     if (!local || clusterVersion < 4) return {};
     return { local: clusterVersion >= linkStateSince ? local : true };
   }
-
-  #shardParts(invalidation: Invalidation): InvalidateShardRequest[] {
-    const { namespace, tags, wait, soft } = invalidation;
-    const scope = this.#scope(invalidation);
-    const own = wait === "PRIMARY" ? wait : "IN_SYNC";
-    return this.#node.map().shards.map(({ slots }) => {
-      return { kind: "invalidate", namespace, slots, tags, wait: own, soft, ...scope };
-    });
-  }
-
-  #part(request: PartRequest, executed: Executed): ReceiptPart {
-    const slots = request.kind === "invalidate" ? request.slots : slotsOfKey(request.key);
-    if (!executed.ok) {
-      const shard = this.#node.map().slotTable[slots.lo] ?? 0;
-      const { error } = executed;
-      const nothing = { epoch: 0, sequence: 0, achieved: 0, missing: [] };
-      return { shard: shard as ShardId, slots, ...nothing, error };
-    }
-    const { reply } = executed;
-    const { shard, epoch, sequence } = reply.fence;
-    const reached = reply.kind === "invalidate" ? reply.slots : slots;
-    const achieved = "achieved" in reply ? reply.achieved : 1;
-    return { shard, slots: reached, epoch, sequence, achieved, error: undefined, missing: [] };
-  }
 }
 
 function groupOf({ namespace, soft, wait, local = false, region = "" }: Invalidation): string {
@@ -278,14 +237,6 @@ function groupOf({ namespace, soft, wait, local = false, region = "" }: Invalida
 
 function waitsBeyondInSync({ wait }: Invalidation): boolean {
   return wait === "REGION" || wait === "ALL";
-}
-
-/** The requested slots that the answering shard does not own. */
-function restOf(request: DataRequest, executed: Executed): InvalidateShardRequest | undefined {
-  if (request.kind !== "invalidate" || !executed.ok) return undefined;
-  const { reply } = executed;
-  if (reply.kind !== "invalidate" || reply.slots.hi >= request.slots.hi) return undefined;
-  return { ...request, slots: { lo: slot(reply.slots.hi + 1), hi: request.slots.hi } };
 }
 
 function slotsOfKey(key: Uint8Array): SlotRange {

@@ -3,12 +3,12 @@
 import { after, type Instant } from "../../base/time.js";
 import { holdsItems, memberOf } from "../../control/state/registry.js";
 import type { ShardDriver } from "../../driver/shard/shard-driver.js";
-import type { DataReply, InvalidateShardRequest } from "../../model/data-request.js";
 import type { NodeId, Sequence, ShardId } from "../../model/ids.js";
 import { linksOf, selfLink } from "../../model/settings.js";
 import { followersOf, hasMember, type Member, sameMember } from "../../model/shard-map.js";
 import type { DataNode } from "../data-node.js";
 import type { LinkProgress } from "../link/link-progress.js";
+import type { SharedRequest } from "./fan-out-message.js";
 import { decodeQuestion, type Reach, type ReachQuestion, reachAnswer } from "./reach-message.js";
 import { lapseMs } from "./subscription.js";
 import type { Listener, Subscriptions } from "./subscriptions.js";
@@ -64,7 +64,7 @@ export class ReachObserver {
   }
 
   /** Whether {@link observe} might report a near cache, a link or a fenced node. */
-  concernsOthers({ namespace, local = false }: InvalidateShardRequest, now: Instant): boolean {
+  concernsOthers({ namespace, local = false }: SharedRequest, now: Instant): boolean {
     const scope = { namespace, isKeysOnly: false, isLocal: local !== false, region: undefined };
     return (
       this.#subscriptions.audience(now, scope).length > 0 ||
@@ -74,15 +74,15 @@ export class ReachObserver {
   }
 
   /** Whether all replicas have applied a local part, and no near cache trusts a former primary. */
-  isDelivered(reply: DataReply, now: Instant): boolean {
-    const driver = this.#node.shard(reply.fence.shard);
-    if (driver?.record === undefined || reply.kind !== "invalidate") return false;
+  isDelivered(shard: ShardId, achieved: number, now: Instant): boolean {
+    const driver = this.#node.shard(shard);
+    if (driver?.record === undefined) return false;
     const { record, predecessorGoneAt } = driver;
     // `achieved` does not count read replicas.
     if (followersOf(record).length > 0) return false;
     const replicas = 1 + record.backups.length;
     // ⚑ delivered-to-all-replicas
-    return reply.achieved === replicas && after(predecessorGoneAt, lapseMs) <= now;
+    return achieved === replicas && after(predecessorGoneAt, lapseMs) <= now;
   }
 
   #look(which: (open: Observation) => boolean, isOver: boolean): void {

@@ -17,7 +17,13 @@ type Round<Request, Result> = {
 };
 
 /** The longest wait for a running round, which may be stuck or wait for another region. */
-const delayMsMax = 5;
+const delayMsMax = 15;
+/**
+ * The callers of a round often return at once. If it and the next have this many in all, the next
+ * waits briefly for them, or the two groups would take turns forever.
+ */
+const gatheredMin = 4;
+const gatherMs = 1;
 /** A round ends at its callers' earliest deadline, so theirs must be this close to the first. */
 const deadlineSpreadMs = 25;
 
@@ -29,6 +35,9 @@ export class Rounds<Request extends Call, Result> {
   readonly #joinable = new Map<string, Round<Request, Result>>();
   /** The unfinished rounds among those that were started last. */
   #running = { count: 0 };
+  /** The calls that wait, and at how many their rounds start; 0 = not by their number. */
+  #calls = 0;
+  #expected = 0;
   #timer: Timer | undefined;
 
   constructor(timers: Timers, run: (request: Request, respond: (result: Result) => void) => void) {
@@ -48,6 +57,7 @@ export class Rounds<Request extends Call, Result> {
     for (const tag of tags) round.tags.add(tag);
     round.deadline = earlier(round.deadline, deadline);
     round.callers.push(respond);
+    if (++this.#calls === this.#expected) this.#timers.soon(this.flush);
   }
 
   /** Starts the waiting rounds now. */
@@ -57,18 +67,28 @@ export class Rounds<Request extends Call, Result> {
     this.#timer?.cancel();
     this.#timer = undefined;
     this.#waiting = [];
+    const calls = this.#calls;
+    this.#calls = 0;
+    this.#expected = 0;
     // ⚑ running-round-is-closed
     this.#joinable.clear();
     const running = { count: rounds.length };
     this.#running = running;
     for (const { first, tags, deadline, callers } of rounds) {
       this.#run({ ...first, tags: [...tags], deadline }, (result) => {
-        running.count--;
-        if (this.#running.count === 0 && this.#timer !== undefined) this.#schedule();
+        if (--running.count === 0 && running === this.#running) this.#ended(calls);
         for (const respond of callers) respond(result);
       });
     }
   };
+
+  #ended(calls: number): void {
+    if (this.#timer === undefined) return;
+    this.#timer.cancel();
+    this.#expected = this.#calls + calls;
+    if (this.#expected < gatheredMin) this.#timers.soon(this.flush);
+    else this.#timer = this.#timers.after(gatherMs, this.flush);
+  }
 
   #schedule(): void {
     if (this.#running.count === 0) this.#timers.soon(this.flush);

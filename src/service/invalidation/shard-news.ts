@@ -140,7 +140,7 @@ export class ShardReader {
       const { record, unnamed } = entry;
       // All changes of a step are in one message.
       // ⚑ near-hears-whole-step
-      const changes = recordsIn(this.#reportsAll ? evictionAsDelete(record) : record);
+      const changes = recordsIn(evictionAsDelete(record));
       for (const change of changes) {
         const event = this.#forgetOf({ record: change, sequence, unnamed }, previous);
         if (event === undefined) continue;
@@ -157,7 +157,7 @@ export class ShardReader {
     return part;
   }
 
-  /** The invalidation in a record. Evictions and expirations are none: near copies stay valid. */
+  /** The invalidation in a record. Expirations are none: near caches know the TTL. */
   #forgetOf(
     { record, sequence, unnamed }: Pick<StreamEntry, "record" | "sequence" | "unnamed">,
     previous: () => Sequence,
@@ -197,7 +197,7 @@ export class ShardReader {
   }
 }
 
-/** Redis commands such as SREM log nothing for an absent key, so no later event would follow. */
+/** Tag invalidations and commands such as SREM log nothing for an absent key: no event follows. */
 function evictionAsDelete(record: DataRecord): DataRecord {
   // ⚑ tracking-reports-eviction
   if (record.kind !== "evict") return record;

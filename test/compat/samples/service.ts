@@ -170,10 +170,8 @@ const counts = {
   expirations: 10,
   invalidations: 11,
 };
-const parts = [0, 256].map((lo) => ({
-  epoch: 2 ** 32 + lo,
-  request: { ...requests.invalidate, slots: { lo, hi: lo + 255 } },
-}));
+const { slots: _, ...sharedRequest } = requests.invalidate;
+const parts = [0, 256].map((lo) => ({ epoch: 2 ** 32 + lo, slots: { lo, hi: lo + 255 } }));
 const roles = ["follower", "preCandidate", "candidate", "leader", "learner"];
 const methods = [
   "data",
@@ -220,7 +218,7 @@ export const serviceSamples = {
     done: undefined,
     refused: new CacheError("CONFLICT", "n4 is no learner"),
   },
-  invalidate: { "two shards": parts },
+  invalidate: { "two shards": { request: sharedRequest, parts } },
   "invalidate-answer": {
     "one done and one refused": [
       { ok: true, reply: replies.invalidated },

@@ -1,0 +1,163 @@
+// Decides which tag invalidations a primary need not log, and rejects the loads that they outdate
+// (PROTOCOL §C3). Nothing here is replicated. Hot path: bench:mix.
+//
+// Invariant: the filter has every tag that an item has had at any sequence from `base` on.
+// A filter is scanned, then awaits its replicas, then serves until its successor is adopted.
+
+import { utf8 } from "../../base/bytes.js";
+import { hash32 } from "../../base/hash.js";
+import type { Instant } from "../../base/time.js";
+import type { NamespaceId, Sequence } from "../../model/ids.js";
+import { noSequence } from "../../model/sequence.js";
+import { walkEnd } from "../../model/shard-store.js";
+import type { HashedTag, TagSkipping } from "../../model/tag-skips.js";
+import type { Handle } from "../eviction/item-access.js";
+import type { ItemLayout } from "../item/item-layout.js";
+import { seedOf } from "../key-hash.js";
+import { TagFilter } from "./tag-filter.js";
+import type { TagNames, TagOwner } from "./tag-names.js";
+import { TagStamps } from "./tag-stamps.js";
+
+type Host = {
+  readonly items: ItemLayout;
+  readonly index: { readonly size: number };
+  readonly memory: { readonly tags: TagNames; readonly tagsMax: number };
+  readonly limits: { readonly tagsRememberedMax: number };
+  readonly deferred: { readonly isTagged: boolean } | undefined;
+  range(from: number, out: Handle[], max: number): number;
+  ownerOf(item: Handle): TagOwner;
+};
+
+/** `base` is 0 until the scan has ended. */
+type Build = { readonly filter: TagFilter; cursor: number; base: Sequence };
+
+const capacityMin = 256;
+/** A scan that fills more than this part restarts with twice the capacity. */
+const scannedPartMax = 0.75;
+/** Bounds the capacity when writes with new tags outpace a scan. */
+const capacityPerItemMax = 16;
+
+export class TagSkips implements TagSkipping {
+  base = noSequence;
+  skippedAt = -1;
+  readonly #host: Host;
+  #filter: TagFilter | undefined = undefined;
+  #next: Build | undefined = undefined;
+  /** For each skipped tag, the shard's last sequence at that time. */
+  readonly #stamps: TagStamps;
+  /** The same for all tags of a namespace, and for all tags of the shard. */
+  readonly #forgotten = new Map<NamespaceId, Sequence>();
+  #all = noSequence;
+  #owner: TagOwner | undefined = undefined;
+
+  constructor(host: Host) {
+    this.#host = host;
+    this.#stamps = new TagStamps(host.memory.tags);
+  }
+
+  reset(): void {
+    this.#setFilters(undefined, undefined);
+    this.base = noSequence;
+    this.skippedAt = -1;
+    this.#stamps.clear();
+    this.#forgotten.clear();
+    this.#all = noSequence;
+  }
+
+  /** Call it for every item that is written. */
+  written({ seed }: TagOwner, tags: readonly string[]): void {
+    if (this.#filter === undefined && this.#next === undefined) return;
+    for (const tag of tags) {
+      const hash = hash32(utf8(tag)) ^ seed;
+      // ⚑ filter-sees-writes
+      this.#filter?.add(hash);
+      // ⚑ next-filter-sees-writes
+      this.#next?.filter.add(hash);
+    }
+  }
+
+  build(last: Sequence, max: number): Sequence {
+    const present = this.#filter;
+    if (present !== undefined && present.size <= present.capacity) return noSequence;
+    const next = this.#next ?? this.#begin(Math.max(capacityMin, (present?.capacity ?? 0) / 2));
+    // A scan would store all deferred items at once.
+    if (next.base !== noSequence || this.#host.deferred !== undefined) return next.base;
+    this.#scan(next, max);
+    const { size, capacity } = next.filter;
+    const mayGrow = capacity < this.#host.index.size * capacityPerItemMax;
+    if (size > capacity * scannedPartMax && mayGrow) this.#begin(2 * capacity);
+    else if (next.cursor === walkEnd) next.base = last;
+    return next.base;
+  }
+
+  adopt(): void {
+    this.base = this.#next?.base ?? noSequence;
+    this.#setFilters(this.#next?.filter, undefined);
+  }
+
+  skip(id: NamespaceId, { text, hash }: HashedTag, last: Sequence, now: Instant): boolean {
+    // ⚑ deferred-tags-are-logged
+    if (this.#host.deferred?.isTagged === true) return false;
+    if (this.#owner?.id !== id) this.#owner = { id, seed: seedOf(id) };
+    if (this.#filter?.mayHave(hash ^ this.#owner.seed) !== false) return false;
+    // ⚑ skip-outdates-loads
+    this.#stamps.note(this.#owner, text, last, now);
+    this.skippedAt = last;
+    return true;
+  }
+
+  skipAll(last: Sequence): void {
+    this.#all = last;
+    this.skippedAt = last;
+  }
+
+  /** The sequence of a skip that may have followed a load's stamp; 0 = there is none. */
+  tooLateFor(owner: TagOwner, stamp: number, tags: readonly string[]): number {
+    if (tags.length === 0 || stamp > this.skippedAt) return 0;
+    // ⚑ forgotten-skips-outdate-loads
+    const forgotten = this.#forgotten.get(owner.id) ?? 0;
+    let skipped = Math.max(this.#all, forgotten);
+    for (const tag of tags) skipped = Math.max(skipped, this.#stamps.of(owner, tag));
+    // ⚑ equal-stamp-precedes-skip
+    return stamp <= skipped ? skipped : 0;
+  }
+
+  /** Forgets old skips, by the same limits as logged invalidations. */
+  trim(): void {
+    if (this.#stamps.size === 0) return;
+    const { memory, limits } = this.#host;
+    const through = this.#stamps.leaving(limits.tagsRememberedMax, memory.tagsMax);
+    if (through === noSequence) return;
+    this.#stamps.acknowledge(through);
+    this.#stamps.forget(through, (id, stamp) => {
+      if (stamp > (this.#forgotten.get(id) ?? 0)) this.#forgotten.set(id, stamp);
+    });
+  }
+
+  #begin(capacity: number): Build {
+    const next = { filter: new TagFilter(capacity), cursor: 0, base: noSequence };
+    this.#setFilters(this.#filter, next);
+    return next;
+  }
+
+  #scan(next: Build, max: number): void {
+    const host = this.#host;
+    const range: Handle[] = [];
+    for (let left = max; left > 0 && next.cursor < walkEnd; left -= Math.max(1, range.length)) {
+      next.cursor = host.range(next.cursor, range, left);
+      for (const item of range) {
+        // ⚑ filter-sees-items
+        if (!host.items.isTagged(item)) continue;
+        const { seed } = host.ownerOf(item);
+        for (const tag of host.items.tags(item)) next.filter.add(hash32(utf8(tag)) ^ seed);
+      }
+    }
+  }
+
+  #setFilters(filter: TagFilter | undefined, next: Build | undefined): void {
+    const before = (this.#filter?.bytes ?? 0) + (this.#next?.filter.bytes ?? 0);
+    this.#host.memory.tags.stampBytes += (filter?.bytes ?? 0) + (next?.filter.bytes ?? 0) - before;
+    this.#filter = filter;
+    this.#next = next;
+  }
+}

@@ -1,0 +1,48 @@
+// Skips the tags of an invalidation that a primary's shard cannot hold (PROTOCOL §C3). The
+// invalidations themselves advance the scan for its filter, so other workloads pay nothing.
+
+import type { Instant } from "../../base/time.js";
+import type { NamespaceId, Sequence, Slot } from "../../model/ids.js";
+import type { HashedTag } from "../../model/tag-skips.js";
+import type { Replica } from "../../replication/replica.js";
+import type { ShardDriver } from "./shard-driver.js";
+
+export type TagProbe = {
+  readonly id: NamespaceId;
+  readonly home: Slot;
+  readonly tags: readonly HashedTag[];
+  readonly now: Instant;
+};
+
+/** A shard scans one item per slot and round, so the cost does not depend on the shard count. */
+const scannedMin = 64;
+const noTags: readonly string[] = [];
+
+/** Returns the tags that must be logged; undefined = all. The caller has checked the lease. */
+export function skipTags(
+  { record, row, store, replica }: ShardDriver,
+  epoch: number,
+  { id, home, tags, now }: TagProbe,
+): readonly string[] | undefined {
+  if (record === undefined || !row.servesAt(epoch)) return undefined;
+  const { lo, hi } = record.slots;
+  // ⚑ home-shard-logs
+  if (lo <= home && home <= hi) return undefined;
+  const { skips } = store;
+  const last = replica.last();
+  const base = skips.build(last, Math.max(scannedMin, hi - lo));
+  if (base > 0 && isEverywhere(replica, base)) skips.adopt();
+  let held: string[] | undefined;
+  for (const tag of tags) {
+    if (skips.skip(id, tag, last, now)) continue;
+    held ??= [];
+    held.push(tag.name);
+  }
+  return held ?? noTags;
+}
+
+/** Before the end of the scan, a replica or a journal may have items that the scan did not see. */
+function isEverywhere(replica: Replica, base: Sequence): boolean {
+  // ⚑ filter-awaits-replicas
+  return replica.acked() >= base && replica.status().copies.every(({ acked }) => acked >= base);
+}

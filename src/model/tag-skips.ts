@@ -1,0 +1,44 @@
+// The interface through which a primary skips the invalidation of tags that its shard cannot hold
+// (PROTOCOL §C3).
+
+import { utf8 } from "../base/bytes.js";
+import { hash32 } from "../base/hash.js";
+import type { Instant } from "../base/time.js";
+import type { NamespaceId, Sequence, Slot } from "./ids.js";
+import { slotOfText } from "./slot.js";
+
+/** Primaries of earlier cluster versions would accept loads that their predecessor has outdated. */
+export const tagSkipsSince = 5;
+
+/** The shard of this slot logs all tag invalidations of the namespace, for links and CDN purges. */
+export function tagHomeOf(namespace: string): Slot {
+  return slotOfText(namespace);
+}
+
+/** A tag, encoded and hashed once for all shards. */
+export type HashedTag = { readonly name: string; readonly text: Uint8Array; readonly hash: number };
+
+export function hashedTag(name: string): HashedTag {
+  const text = utf8(name);
+  return { name, text, hash: hash32(text) | 0 };
+}
+
+/** A primary's volatile state for one epoch. */
+export type TagSkipping = {
+  /** The filter has the tags of all items from this sequence on; 0 = there is no filter. */
+  readonly base: Sequence;
+  /** The last sequence at the last skip. As a load stamp, it may be from before that skip. */
+  readonly skippedAt: number;
+  /** Discards everything, because the epoch has ended. */
+  reset(): void;
+  /** Treats all tags as skipped now, since earlier primaries may have skipped any. */
+  skipAll(last: Sequence): void;
+  /**
+   * Scans about `max` items if a new filter is needed. Returns the base of a finished one that
+   * awaits {@link adopt}, and otherwise 0.
+   */
+  build(last: Sequence, max: number): Sequence;
+  adopt(): void;
+  /** Rejects earlier loads of the tag if no item can have it. False = it must be logged. */
+  skip(namespace: NamespaceId, tag: HashedTag, last: Sequence, now: Instant): boolean;
+};

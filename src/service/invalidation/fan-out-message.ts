@@ -1,0 +1,157 @@
+// The peer messages that carry an invalidation to a node's primaries, and their results back.
+// Hot path: bench:mix.
+
+import { Reader, Writer } from "../../base/binary.js";
+import {
+  bits8,
+  bytes,
+  counter,
+  flag,
+  list,
+  message,
+  sentAs,
+  struct,
+  text,
+  type ValueOf,
+  word,
+} from "../../base/shape.js";
+import type { CallMethod } from "../../driver/peer-calls.js";
+import { type InvalidateShardRequest, slotRange } from "../../model/data-request.js";
+import type { Epoch, MapVersion } from "../../model/ids.js";
+import type { Shard } from "../../model/shard-map.js";
+import { tagSkipsSince } from "../../model/tag-skips.js";
+import { type ForwardAnswer, forwardAnswer, forwardAnswerShape } from "../forward.js";
+import { confirmedPart, type ReceiptPart } from "./receipt-part.js";
+
+/** What all shards are asked to do. */
+export type SharedRequest = Omit<InvalidateShardRequest, "slots">;
+
+export type FanOutQuestion = {
+  readonly request: SharedRequest;
+  /** Whether a shard may confirm tags that it cannot hold without a record. */
+  readonly maySkip: boolean;
+  /** The shards as in the sender's map. */
+  readonly parts: readonly Pick<Shard, "epoch" | "slots">[];
+};
+
+const sentQuestion = struct({
+  namespace: text(),
+  tags: list(text()),
+  /** Bit 0 = soft. From cluster version 4, bit 1 = local. From 5, bit 2 = gap, 3 = may skip. */
+  flags: bits8,
+  wait: word(["PRIMARY", "IN_SYNC"]),
+  parts: list(struct({ epoch: counter<Epoch>(), slots: slotRange })),
+});
+
+export const invalidateQuestion = message(
+  sentAs<FanOutQuestion, ValueOf<typeof sentQuestion>>(sentQuestion, {
+    to({ request: { namespace, tags, soft, wait, local }, maySkip, parts }) {
+      const flags =
+        (soft ? 1 : 0) | (local ? 2 : 0) | (local === "gap" ? 4 : 0) | (maySkip ? 8 : 0);
+      return { namespace, tags, flags, wait, parts };
+    },
+    from({ parts, flags, namespace, tags, wait }) {
+      const plain = { kind: "invalidate", namespace, tags, wait, soft: (flags & 1) !== 0 } as const;
+      const local = flags & 4 ? "gap" : true;
+      const request: SharedRequest = flags & 2 ? { local, ...plain } : plain;
+      return { request, maySkip: (flags & 8) !== 0, parts };
+    },
+  }),
+);
+
+/** The caller retries a failed part, so it needs only the outcome. */
+export type PartResult = ReceiptPart | "refused" | "indeterminate";
+
+/**
+ * The results are in the order of the question, and confirm a shard only at its epoch there. Under
+ * another map version the primary may have counted other replicas, so nothing is delivered then.
+ */
+type AnswerFormat = {
+  readonly method: CallMethod;
+  encode(parts: readonly ReceiptPart[], mapVersion: MapVersion): Uint8Array;
+  decode(payload: Uint8Array, asked: readonly Shard[], mapVersion: MapVersion): PartResult[];
+};
+
+const status = { refused: 0, indeterminate: 1, confirmed: 2, delivered: 3 } as const;
+
+const currentFormat: AnswerFormat = {
+  method: "invalidate-5",
+  encode(parts, mapVersion) {
+    const writer = new Writer(16 + 10 * parts.length).varint(mapVersion);
+    for (const { error, isDelivered, sequence, achieved } of parts) {
+      if (error !== undefined) writer.u8(status[error.outcome]);
+      else
+        writer
+          .u8(isDelivered ? status.delivered : status.confirmed)
+          .varint(sequence)
+          .varint(achieved);
+    }
+    return writer.finishPooled();
+  },
+  decode(payload, asked, mapVersion) {
+    const reader = new Reader(payload);
+    const isSameMap = reader.varint() === mapVersion;
+    const results = asked.map((shard): PartResult => {
+      const code = reader.u8();
+      if (code < status.confirmed) return code === status.refused ? "refused" : "indeterminate";
+      const isDelivered = isSameMap && code === status.delivered;
+      return confirmedPart(shard, reader.varint(), reader.varint(), isDelivered);
+    });
+    reader.end();
+    return results;
+  },
+};
+
+// Up to cluster version 4, each result is a whole reply.
+
+export const invalidateAnswer = message(
+  list(
+    sentAs<ForwardAnswer, Uint8Array>(bytes, {
+      to: forwardAnswer.encode,
+      from: forwardAnswer.decode,
+    }),
+  ),
+);
+const answerOf4 = message(
+  list(struct({ answer: forwardAnswerShape, isDelivered: flag })),
+  undefined,
+  4,
+);
+
+function wholeReply(part: ReceiptPart, mapVersion: MapVersion): ForwardAnswer {
+  const { shard, slots, epoch, sequence, achieved, error } = part;
+  if (error !== undefined) return { ok: false, error, shard: undefined };
+  const fence = { shard, epoch: epoch as Epoch, mapVersion, sequence };
+  return { ok: true, reply: { kind: "invalidate", slots, sequence, achieved, fence } };
+}
+
+function resultOf(answer: ForwardAnswer, deliveredAt?: MapVersion): PartResult {
+  if (!answer.ok) return answer.error.outcome;
+  if (answer.reply.kind !== "invalidate") return "indeterminate";
+  const { fence, slots, achieved } = answer.reply;
+  const shard = { id: fence.shard, epoch: fence.epoch, slots };
+  return confirmedPart(shard, fence.sequence, achieved, fence.mapVersion === deliveredAt);
+}
+
+const formatOf4: AnswerFormat = {
+  method: "invalidate-4",
+  encode: (parts, at) =>
+    answerOf4.encode(
+      parts.map((one) => ({ answer: wholeReply(one, at), isDelivered: one.isDelivered })),
+    ),
+  decode: (payload, _asked, at) =>
+    answerOf4.decode(payload).map((one) => resultOf(one.answer, one.isDelivered ? at : undefined)),
+};
+
+const firstFormat: AnswerFormat = {
+  method: "invalidate",
+  encode: (parts, at) => invalidateAnswer.encode(parts.map((part) => wholeReply(part, at))),
+  decode: (payload) => invalidateAnswer.decode(payload).map((answer) => resultOf(answer)),
+};
+
+export const answerFormats: readonly AnswerFormat[] = [firstFormat, formatOf4, currentFormat];
+
+export function answerFormatOf(clusterVersion: number): AnswerFormat {
+  if (clusterVersion >= tagSkipsSince) return currentFormat;
+  return clusterVersion === 4 ? formatOf4 : firstFormat;
+}
