@@ -61,6 +61,14 @@ const byScenario: Readonly<Record<string, readonly Row[]>> = {
       "a client returns only behind a barrier",
     ],
   ],
+  "client-trusts-lag": [
+    [
+      "link-proves-unreplicated",
+      "link-proof-awaits-replication",
+      alwaysTrue,
+      "a link is not caught up with entries that it cannot read yet",
+    ],
+  ],
   "client-stays": [
     [
       "client-leaves-at-once",

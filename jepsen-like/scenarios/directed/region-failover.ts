@@ -7,7 +7,7 @@ import {
   SimFailoverClient,
 } from "../../world/sim/link/sim-failover-client.js";
 import type { Directed } from "./directed.js";
-import { LinkStage } from "./link-stage.js";
+import { LinkStage, pair } from "./link-stage.js";
 import type { Stage } from "./stage.js";
 
 const knobs = { shards: 2, settings: { ...settingsForLease(1000), copies: 2 }, isWatched: false };
@@ -164,6 +164,32 @@ const scripts: readonly Directed[] = [
       movesTo(0, 10_000);
       stage.demand(read("a") === "miss", "I55", "the client has returned to an old value");
       finish();
+    },
+  },
+  {
+    name: "client-trusts-lag",
+    rule: "§20 a link's lag covers an acknowledged write that is not yet replicated",
+    knobs: { ...knobs, settings: { ...settingsForLease(8000), copies: 2 } },
+    script(stage) {
+      const plan = { link: "writes", more: { write_concern: "async" } };
+      const { links, source, target, key } = pair(stage, {}, plan);
+      const primary = stage.primary(0);
+      const { services } = target.stage.running(target.stage.leader());
+      stage.cut([primary], stage.others(primary));
+      let writtenAt = Number.POSITIVE_INFINITY;
+      // Only attempts that happen to go to the primary succeed.
+      for (let tries = 0; tries < 12; tries++) {
+        links.change(source, key, { by: "set" }, (isOk) => {
+          if (isOk) writtenAt = Math.min(writtenAt, stage.now);
+        });
+      }
+      stage.runFor(2500);
+      const lagMs = services.incomingLinks.list()[0]?.caughtUpMs["linked"] ?? stage.now;
+      // The margin allows for the drift of the target's clock.
+      const isWrong = stage.now - lagMs > writtenAt + 100 && links.statusOf(target, key) === "HIT";
+      stage.demand(!isWrong, "I54", "the link has confirmed a write that it has not delivered");
+      stage.mend([primary], stage.others(primary));
+      links.finish({ allowsGaps: true });
     },
   },
   {

@@ -61,6 +61,8 @@ type Follower = Listable & {
   next: number;
   /** For a link, the end of the log when it was last sent events. */
   loggedAtEvents: Sequence;
+  /** For a link, the newest entry of the link log when its probe arrived. */
+  loggedAtProbe: number;
 };
 
 /** The most parts in one message. */
@@ -137,6 +139,7 @@ export class Subscription {
       shard,
       reader,
       loggedAtEvents: sequence,
+      loggedAtProbe: Number.POSITIVE_INFINITY,
       ...cursor,
     };
     this.#followers.set(shard, follower);
@@ -161,8 +164,24 @@ export class Subscription {
 
   /** The subscriber asks for a proof that it knows everything. */
   probe(number: number): void {
-    this.#probe = number;
+    if (this.#subscriber.link === undefined) this.#probe = number;
+    // Under steady writes, a link's probe would never be answered if the next one replaced it.
+    else if (this.#probe === 0) {
+      this.#probe = number;
+      for (const one of this.#followers.values()) {
+        one.loggedAtProbe = this.#node.shard(one.shard)?.store.links.newest ?? 0;
+      }
+    }
     this.flush();
+  }
+
+  /** A link reads only replicated entries, but an `async` write is acknowledged before that. */
+  #awaitsReplication(): boolean {
+    // ⚑ link-proof-awaits-replication
+    if (this.#probe === 0 || this.#subscriber.link === undefined) return false;
+    return [...this.#followers.values()].some(({ driver, sequence, loggedAtProbe }) => {
+      return driver !== undefined && sequence < Math.min(loggedAtProbe, driver.store.links.newest);
+    });
   }
 
   /**
@@ -210,7 +229,7 @@ export class Subscription {
       const shards = this.#gather();
       // An answer must not be sent before the last of the news that it covers ⚑.
       const isAll = this.#due.length === 0;
-      const answers = isAll ? this.#probe : 0;
+      const answers = isAll && !this.#awaitsReplication() ? this.#probe : 0;
       const mark = isAll && isMarkDue ? this.#mark : 0;
       if (shards.length === 0 && answers === 0 && mark === 0) return;
       if (answers !== 0) {
