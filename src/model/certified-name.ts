@@ -4,13 +4,20 @@
 //   holdfast://node/n1      holdfast://user/ana
 //
 // Certificates are backdated by an hour to tolerate clock skew. Another URI,
-// `holdfast://issued/SECONDS`, records the actual time of issue.
+// `holdfast://issued/SECONDS`, records the actual time of issue. With `holdfast://processes/N`, a
+// node's certificate also covers NAME-2 to NAME-N, which could otherwise be other machines.
 
 import { isNodeId, type NodeId } from "./ids.js";
 import { userNameProblem } from "./user.js";
 
+export type CertifiedNode = {
+  readonly kind: "node";
+  readonly name: NodeId;
+  readonly processes: number;
+};
+
 export type CertifiedName =
-  | { readonly kind: "node"; readonly name: NodeId }
+  | CertifiedNode
   /** `issuedAt`: in seconds since 1970. */
   | { readonly kind: "user"; readonly name: string; readonly issuedAt: number };
 
@@ -19,8 +26,13 @@ export function certifiedUri(kind: CertifiedName["kind"], name: string): string 
 }
 
 /** Whether a node's certificate covers this ID: its own, or one that `--processes` derives. */
-export function certifies(name: NodeId, id: string): boolean {
-  return id.startsWith(name) && /^(?:-(?:[2-9]|[1-5]\d|6[0-4]))?$/.test(id.slice(name.length));
+export function certifies({ name, processes }: CertifiedNode, id: string): boolean {
+  for (let at = 2; at <= processes; at++) if (id === `${name}-${at}`) return true;
+  return id === name;
+}
+
+export function processesUri(processes: number): string {
+  return `holdfast://processes/${processes}`;
 }
 
 export function issuedUri(seconds: number): string {
@@ -28,6 +40,7 @@ export function issuedUri(seconds: number): string {
 }
 
 const issuedPattern = /(?:^|, )URI:holdfast:\/\/issued\/(\d{1,12})(?:, |$)/;
+const processesPattern = /(?:^|, )URI:holdfast:\/\/processes\/(\d{1,2})(?:, |$)/;
 
 const uriPattern = /^URI:holdfast:\/\/(node|user)\/([^/]*)$/;
 
@@ -49,7 +62,8 @@ export function certifiedNameOf(
   const [only] = named;
   if (only === undefined || named.length > 1) return undefined;
   const { kind, name } = only;
-  if (kind === "node") return isNodeId(name) ? { kind, name } : undefined;
+  const processes = Number(processesPattern.exec(alternatives)?.[1] ?? 1);
+  if (kind === "node") return isNodeId(name) ? { kind, name, processes } : undefined;
   if (userNameProblem(name) !== undefined) return undefined;
   const issuedAt = Number(issuedPattern.exec(alternatives)?.[1] ?? validFrom);
   return { kind: "user", name, issuedAt };

@@ -17,6 +17,8 @@ export const limits = {
   namespaceNameMax: 128,
   /** Namespaces in a cluster: every shard logs the config of each. */
   namespacesMax: 1024,
+  /** Nodes that one `holdfast --processes` runs. */
+  processesMax: 64,
   /** Characters of a client's identity. */
   clientIdMax: 64,
   /** Keys that a node treats as hot: each has a tenth of its work, or had it shortly before. */

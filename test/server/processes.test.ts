@@ -4,8 +4,6 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { certifies } from "../../src/model/certified-name.js";
-import { nodeId } from "../../src/model/ids.js";
 import { CacheClient } from "../../src/sdk/index.js";
 import { parseFlags } from "../../src/server/config/flags.js";
 import { nodeFlags, readNodeConfig } from "../../src/server/config/node-config.js";
@@ -50,8 +48,6 @@ it("shares a given zone, and the machine's certificate", () => {
   const tls = ["--tls-cert", "/c/a.pem", "--tls-key", "/c/a.key", "--tls-ca", "/c/ca.pem"];
   const [, second] = planned(2, "--zone", "rack-1", ...tls);
   expect(second).toContain("zone=rack-1 tls-cert=/c/a.pem tls-key=/c/a.key");
-  const ids = ["a", "a-2", "a-64", "a-1", "a-65", "a-02", "a-2-2", "a2", "b-2"];
-  expect(ids.filter((id) => certifies(nodeId("a"), id))).toEqual(["a", "a-2", "a-64"]);
 });
 
 it("refuses what cannot be shared, and says why", () => {

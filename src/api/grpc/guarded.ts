@@ -9,7 +9,7 @@ import type {
 } from "@grpc/grpc-js";
 import { assert } from "../../base/assert.js";
 import type { NamespaceView } from "../../model/access.js";
-import type { NodeId } from "../../model/ids.js";
+import type { CertifiedNode } from "../../model/certified-name.js";
 import { type AccessGuard, anybody, type Caller, type Credentials } from "../admission/guard.js";
 import {
   nameOnCertificate,
@@ -41,8 +41,8 @@ export function callerOf(call: object): Caller {
 }
 
 /** The node that a caller's certificate names; undefined = nobody had to show one. */
-export function provenNode({ shown }: Caller): NodeId | undefined {
-  return shown?.kind === "certificate" && shown.of.kind === "node" ? shown.of.name : undefined;
+export function provenNode({ shown }: Caller): CertifiedNode | undefined {
+  return shown?.kind === "certificate" && shown.of.kind === "node" ? shown.of : undefined;
 }
 
 /**

@@ -187,6 +187,11 @@ export class RedisListener {
     }
   }
 
+  /** The time that clients have in each turn. Requests over HTTP queue for it. */
+  get share(): TurnShare {
+    return this.#shared.share;
+  }
+
   /** What all clients keep in memory. Other doors that read for them add to it. */
   get memory(): ClientMemory {
     return this.#shared.memory;

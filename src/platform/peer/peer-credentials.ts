@@ -18,7 +18,7 @@ export function securityFor(material: TlsMaterial, peer?: NodeId): DialSecurity 
     // Names in certificates of nodes are the cluster's own, so addresses may change.
     checkServerIdentity: (_host, { subjectaltname }) => {
       const named = certifiedNameOf(subjectaltname ?? "", 0);
-      if (named?.kind === "node" && (peer === undefined || certifies(named.name, peer)))
+      if (named?.kind === "node" && (peer === undefined || certifies(named, peer)))
         return undefined;
       const subject = named === undefined ? "no node" : `${named.kind} ${named.name}`;
       return new Error(`its certificate names ${subject}, not ${peer ?? "a node"}`);

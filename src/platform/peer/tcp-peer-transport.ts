@@ -3,7 +3,7 @@
 
 import { status } from "@grpc/grpc-js";
 import type { cache } from "../../gen/messages.js";
-import { certifies } from "../../model/certified-name.js";
+import { type CertifiedNode, certifies } from "../../model/certified-name.js";
 import { type ClusterVersion, spokenVersions } from "../../model/cluster-version.js";
 import { type ClusterId, isNodeId, type NodeId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
@@ -167,7 +167,7 @@ export class TcpPeerTransport implements PeerTransport {
   }
 
   /** @param proven the node that the caller's certificate names; undefined = none was asked for */
-  accept(stream: FrameStream, proven?: NodeId): void {
+  accept(stream: FrameStream, proven?: CertifiedNode): void {
     awaitHello(stream, (hello) => this.#greet(stream, hello, proven));
   }
 
@@ -248,7 +248,7 @@ export class TcpPeerTransport implements PeerTransport {
   #greet(
     stream: FrameStream,
     hello: cache.v1.PeerHello | undefined,
-    proven: NodeId | undefined,
+    proven: CertifiedNode | undefined,
   ): PeerConnection | undefined {
     const trouble = this.#troubleOf(hello, proven);
     if (trouble !== undefined || !hello || !isNodeId(hello.from)) {
@@ -299,7 +299,7 @@ export class TcpPeerTransport implements PeerTransport {
 
   #troubleOf(
     hello: cache.v1.PeerHello | undefined,
-    proven: NodeId | undefined,
+    proven: CertifiedNode | undefined,
   ): string | undefined {
     const { self } = this.#options;
     if (this.#closed) return `${self} is shutting down`;
@@ -307,7 +307,7 @@ export class TcpPeerTransport implements PeerTransport {
     if (hello.to !== self) return `connected to the wrong node: this is ${self}, not ${hello.to}`;
     if (!isNodeId(hello.from)) return "the sender has no valid node id";
     if (proven !== undefined && !certifies(proven, hello.from)) {
-      return `the sender claims to be ${hello.from}, but its certificate names ${proven}`;
+      return `the sender claims to be ${hello.from}, but its certificate names ${proven.name}`;
     }
     return this.#hello.obstacle(hello.from, factsOf(hello));
   }

@@ -17,14 +17,19 @@ import {
   X509Certificate,
   X509CertificateGenerator,
 } from "@peculiar/x509";
-import { certifiedUri, issuedUri } from "../../model/certified-name.js";
+import { certifiedUri, issuedUri, processesUri } from "../../model/certified-name.js";
 
 /** A certificate and its private key, in PEM form. */
 export type KeyPair = { readonly cert: string; readonly key: string };
 
 /** Whom a certificate is for. `hosts`: names and addresses by which programs reach a node. */
 export type Subject =
-  | { readonly kind: "node"; readonly name: string; readonly hosts: readonly string[] }
+  | {
+      readonly kind: "node";
+      readonly name: string;
+      readonly hosts: readonly string[];
+      readonly processes?: number;
+    }
   | { readonly kind: "user"; readonly name: string };
 
 const algorithm = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" } as const;
@@ -100,9 +105,11 @@ function usagesOf({ kind }: Subject): ExtendedKeyUsage[] {
 
 function namesOf(subject: Subject): JsonGeneralName[] {
   const hosts = subject.kind === "node" ? subject.hosts : [];
+  const processes = subject.kind === "node" ? (subject.processes ?? 1) : 1;
   return [
     { type: "url", value: certifiedUri(subject.kind, subject.name) },
     { type: "url", value: issuedUri(Math.floor(Date.now() / 1000)) },
+    ...(processes > 1 ? [{ type: "url", value: processesUri(processes) } as const] : []),
     ...hosts.map((value): JsonGeneralName => ({ type: isIP(value) === 0 ? "dns" : "ip", value })),
   ];
 }

@@ -2,6 +2,7 @@
 
 import { resolve } from "node:path";
 import { isNodeId } from "../../model/ids.js";
+import { limits } from "../../model/limits.js";
 import { userNameProblem } from "../../model/user.js";
 import {
   type FlagSpecs,
@@ -44,6 +45,7 @@ const verbs: Readonly<Record<string, Verb>> = {
         value: "HOST,…",
         help: "host names and IP addresses (subject alternative names)",
       },
+      processes: { value: "N", help: "also cover NAME-2 to NAME-N, for `holdfast --processes N`" },
       days: { value: "N", help: `validity in days (default: ${defaultDays.certificate})` },
     },
   },
@@ -95,7 +97,13 @@ export async function runCertificates(words: readonly string[]): Promise<string>
   if (!isNodeId(name))
     throw new UsageError(`node ID "${name}" is not 1-64 characters of a-z 0-9 -`);
   const hosts = hostsOf(flags.get("hosts") ?? "");
-  return `${await writeCertificate(folder, { kind: "node", name, hosts }, how)}\n`;
+  const processes = wholeNumberFlag(
+    "--processes",
+    flags.get("processes") ?? "1",
+    1,
+    limits.processesMax,
+  );
+  return `${await writeCertificate(folder, { kind: "node", name, hosts, processes }, how)}\n`;
 }
 
 const hostPattern = /^(?:\*\.)?[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?$|^[0-9A-Fa-f:.]+$/;

@@ -32,10 +32,14 @@ export async function openMaterial(config: Pick<NodeConfig, "id" | "tls">): Prom
     throw error instanceof TlsFileError ? new UsageError(error.message) : error;
   }
   const { name } = material;
-  if (name?.kind === "node" && certifies(name.name, id)) return material;
+  if (name?.kind === "node" && certifies(name, id)) return material;
+  const shared =
+    name?.kind === "node" && id.startsWith(`${name.name}-`)
+      ? `, or one for all processes with \`holdfast cert node ${name.name} --processes N\``
+      : "";
   throw new UsageError(
     `${tls.cert} is for ${nameText(name)}, not for node ${id}; ` +
-      `create a certificate with \`holdfast cert node ${id}\``,
+      `create a certificate with \`holdfast cert node ${id}\`${shared}`,
   );
 }
 

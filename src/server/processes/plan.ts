@@ -6,11 +6,12 @@ import { existsSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { isNodeId } from "../../model/ids.js";
+import { limits } from "../../model/limits.js";
 import { type Flags, UsageError, wholeNumberFlag } from "../config/flags.js";
 import { demandAddressable, type NodeConfig } from "../config/node-config.js";
 
 /** HTTP ports are usually 100 above those of gRPC. */
-const processesMax = 64;
+const { processesMax } = limits;
 const memoryMin = 16 * 1024 * 1024;
 
 /** How many nodes "N" or "auto" means. @throws {UsageError} when it is neither */
