@@ -14,10 +14,12 @@ import { after, type Instant } from "../../base/time.js";
 import { CacheError } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
 import { type TraceContext, traceContextOf } from "../../model/trace-context.js";
+import { openWindow } from "../../platform/peer/peer-window.js";
 import type { Clock } from "../../ports/clock.js";
 import type { Logger } from "../../ports/logger.js";
 import type { AccessGuard, Caller } from "../admission/guard.js";
 import type { RateLimiters } from "../admission/rate-limiter.js";
+import type { RequestQueue } from "../admission/request-queue.js";
 import { asCacheError, errorStatus } from "./error-status.js";
 import { callerOf } from "./guarded.js";
 import { MalformedRequest } from "./malformed-request.js";
@@ -28,6 +30,8 @@ export type CallContext = {
   readonly guard: AccessGuard;
   /** How many requests a client may send; default: any number. */
   readonly bounds?: RateLimiters | undefined;
+  /** Default: unary calls never queue. */
+  readonly queue?: RequestQueue;
 };
 
 /** The longest deadline in milliseconds that a node accepts. */
@@ -66,8 +70,48 @@ function requestsIn(request: unknown): number {
   return Math.max(1, items?.length ?? 1);
 }
 
+/** Of smaller requests, a larger window would let too many arrive in one turn. */
+const largeBytes = 4096;
+
+/** The approximate memory of a decoded message. */
+function bytesOf(message: unknown): number {
+  if (message instanceof Uint8Array || typeof message === "string") return message.length;
+  if (typeof message !== "object" || message === null) return 0;
+  return Object.values(message).reduce((sum: number, field) => sum + bytesOf(field), 100);
+}
+
+/** Deletes may be invalidations, and other callers wait for fills and locks. */
+function isSheddable(path: string, request: unknown): boolean {
+  const { items } = request as { readonly items?: readonly { get?: unknown; set?: unknown }[] };
+  return items?.every(({ get, set }) => get ?? set) ?? /\/(?:Get|Set|Scan)$/.test(path);
+}
+
 /** Makes grpc-js's handler of a unary method. */
 export function unary<Request, Response>(
+  context: CallContext,
+  work: UnaryWork<Request, Response>,
+): (call: ServerUnaryCall<Request, Response>, send: sendUnaryData<Response>) => void {
+  const { queue, clock } = context;
+  const serve = unqueued(context, work);
+  return (call, send) => {
+    const path = call.getPath();
+    if (queue === undefined || !path.startsWith(dataPath) || queue.isFree) return serve(call, send);
+    const timeoutMs = Number(call.getDeadline()) - clock.wall();
+    const bytes = bytesOf(call.request);
+    // Otherwise flow control keeps the queue in the client, where its delay cannot be seen.
+    if (bytes >= largeBytes) openWindow(call);
+    queue.add({
+      bytes,
+      timeoutMs: Number.isFinite(timeoutMs) ? timeoutMs : undefined,
+      isSheddable: isSheddable(path, call.request),
+      isWanted: () => !call.cancelled,
+      run: () => serve(call, send),
+      reject: (error) => send(errorStatus(error)),
+    });
+  };
+}
+
+function unqueued<Request, Response>(
   context: CallContext,
   work: UnaryWork<Request, Response>,
 ): (call: ServerUnaryCall<Request, Response>, send: sendUnaryData<Response>) => void {

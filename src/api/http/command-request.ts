@@ -95,6 +95,14 @@ export function selectsIn(commands: readonly (readonly Word[])[]): string[] {
     .flatMap(([first = "", number = ""]) => (nameOf(first) === "select" ? [nameOf(number)] : []));
 }
 
+/** Commands that may invalidate something, or release a lock. */
+const urgent = /^(?:(?:h|get)?del(?:ex)?|unlink|flush(?:db|all)|holdfast\..*)$/;
+
+/** Whether an overloaded node may reject these commands. */
+export function areSheddable(commands: readonly (readonly Word[])[]): boolean {
+  return !commands.some(([first = ""]) => urgent.test(nameOf(first)));
+}
+
 function demandPlain([first = ""]: readonly Word[]): void {
   const name = nameOf(first);
   if (!transactional.has(name)) return;

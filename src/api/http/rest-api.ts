@@ -9,6 +9,7 @@ import { CommandError } from "../../redis/types/args.js";
 import { callerOfRequest } from "../admission/caller.js";
 import type { AccessGuard, Caller } from "../admission/guard.js";
 import type { RateLimiters } from "../admission/rate-limiter.js";
+import type { RequestQueue } from "../admission/request-queue.js";
 import { connectionOf, type Reached, strangerOf } from "../console/site.js";
 import type { ApiCalls } from "../grpc/api-calls.js";
 import { errorOf } from "../resp/data.js";
@@ -17,6 +18,7 @@ import type { RedisListener } from "../resp/listener.js";
 import { CommandAnswer } from "./command-answer.js";
 import {
   type Asked,
+  areSheddable,
   encodedParts,
   readCommands,
   readUrl,
@@ -29,6 +31,7 @@ export type RestApiOptions = {
   readonly redis: Pick<RedisListener, "open" | "database" | "memory" | "serves" | "isReadNearby">;
   readonly guard: AccessGuard;
   readonly bounds: RateLimiters;
+  readonly queue: RequestQueue;
   readonly calls: Pick<ApiCalls, "serves" | "answer">;
   /** The nodes of the cluster, whose pages and names are no strangers'. */
   readonly nodes: () => readonly Reached[];
@@ -82,7 +85,11 @@ export class RestApi {
       const isStream = /\btext\/event-stream\b/.test(request.headers.accept ?? "");
       const asked = await readCommands(url, body, isStream);
       const encoded = await encodedFor(asked);
-      if (!response.destroyed) this.#run(request, response, caller, { ...asked, encoded });
+      const run = (): void => {
+        if (!response.destroyed) this.#run(request, response, caller, { ...asked, encoded });
+      };
+      if (this.#options.queue.isFree) run();
+      else await this.#queued(response, { ...asked, encoded }, run);
     } catch (error) {
       if (response.headersSent || response.destroyed) return;
       if (error instanceof RequestError || error instanceof CommandError)
@@ -90,6 +97,27 @@ export class RestApi {
       else if (error instanceof CacheError) refuseCaller(response, error);
       else throw error;
     }
+  }
+
+  /** Runs a request when its turn comes. @throws {CacheError} OVERLOADED, or what `work` throws */
+  #queued(
+    response: ServerResponse,
+    { commands, encoded }: Asked & { readonly encoded: Buffer },
+    work: () => void,
+  ): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const run = (): void => {
+        try {
+          resolve(work());
+        } catch (error) {
+          reject(error);
+        }
+      };
+      const isWanted = (): boolean => !response.destroyed;
+      const isSheddable = areSheddable(commands);
+      const bytes = encoded.length;
+      this.#options.queue.add({ bytes, timeoutMs: undefined, isSheddable, isWanted, run, reject });
+    });
   }
 
   /** Waits until the running requests are answered, but not long. */
@@ -224,7 +252,12 @@ function isRawWanted({ headers }: IncomingMessage, form: Asked["form"]): boolean
 function refuseCaller(response: ServerResponse, error: CacheError): void {
   const isUnknown = error.code === "UNAUTHENTICATED";
   const headers = isUnknown ? { "www-authenticate": "Bearer" } : {};
-  refuse(response, isUnknown ? 401 : 403, errorOf(error).text, headers);
+  refuse(
+    response,
+    isUnknown ? 401 : error.code === "OVERLOADED" ? 429 : 403,
+    errorOf(error).text,
+    headers,
+  );
 }
 
 function refuse(

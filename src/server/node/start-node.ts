@@ -5,6 +5,8 @@ import { randomBytes } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 import type { AccessGuard } from "../../api/admission/guard.js";
 import { RateLimiters } from "../../api/admission/rate-limiter.js";
+import { RequestQueue } from "../../api/admission/request-queue.js";
+import { TurnShare } from "../../api/admission/turn-share.js";
 import type { Console } from "../../api/console/console.js";
 import { consoleOf } from "../../api/console/console-of.js";
 import { ApiCalls } from "../../api/grpc/api-calls.js";
@@ -156,7 +158,7 @@ async function compose(
   const inspector = new ItemInspector({ ...services, data: redis.services.data });
   const local = { exports: new ShardExports(node), rejections: () => redis.rejections() };
   const grpc = new GrpcServer({
-    context: { clock: systemClock, logger, guard, bounds },
+    context: { clock: systemClock, logger, guard, bounds, queue: queueOf(backend.admin) },
     transport,
     cache: { keys: data.keys, region: config.region, map: () => node.map() },
     services,
@@ -171,7 +173,7 @@ async function compose(
   const counted = { transport, metrics, meter, syncs, byNamespace: config.namespaceMetrics };
   const links = services.linkHealth;
   const measured = { cache, flushes: origins.flushes, links, admin: backend.admin, ...counted };
-  const commands = restApiOf(node, grpc, { redis, guard, bounds });
+  const commands = restApiOf(node, grpc, backend.admin, { redis, guard, bounds });
   const http = httpServer(node, { ...measured, guard, console: shown, commands, startUp });
   await grpc.listen(config.listen, tls?.doors);
   if (config.http !== "")
@@ -204,13 +206,26 @@ function logStart(config: NodeConfig, logger: NodeParts["logger"]): void {
   logger.info("node started", { listen: config.listen, http: config.http });
 }
 
+function queueOf(
+  { delays }: { readonly delays: DelayMeter },
+  share = new TurnShare(),
+): RequestQueue {
+  return new RequestQueue({ share, delays, clock: systemClock });
+}
+
 function restApiOf(
   node: NodeDriver,
   grpc: GrpcServer,
-  parts: Pick<ConstructorParameters<typeof RestApi>[0], "redis" | "guard" | "bounds">,
+  admin: { readonly delays: DelayMeter },
+  parts: {
+    readonly redis: RedisListener;
+    readonly guard: AccessGuard;
+    readonly bounds: RateLimiters;
+  },
 ): RestApi {
   const nodes = () => [...node.state.nodes.values()].filter(({ state }) => state !== "GONE");
-  return new RestApi({ ...parts, nodes, calls: new ApiCalls(grpc.overHttp) });
+  const queue = queueOf(admin, parts.redis.share);
+  return new RestApi({ ...parts, nodes, queue, calls: new ApiCalls(grpc.overHttp) });
 }
 
 function relayOf(

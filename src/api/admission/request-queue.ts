@@ -1,0 +1,88 @@
+// Queues unary gRPC and HTTP requests once clients have used their time of a turn, and sheds those
+// that wait too long. Rejecting a request for one key costs almost as much as serving it, so this
+// mainly protects against batches, pipelines and scripts.
+
+import { LoadShedder } from "../../base/load-shedder.js";
+import { RingBuffer } from "../../base/ring-buffer.js";
+import { CacheError } from "../../model/cache-error.js";
+import { limits } from "../../model/limits.js";
+import type { Clock } from "../../ports/clock.js";
+import type { DelayMeter } from "../../service/admin/delay-meter.js";
+import type { TurnShare } from "./turn-share.js";
+
+/** The approximate memory of a request besides its contents. */
+const requestBytes = 2048;
+/** For callers that state no timeout. It applies only while such callers keep giving up. */
+const assumedTimeoutMs = 1000;
+
+export type QueuedRequest = {
+  readonly bytes: number;
+  readonly timeoutMs: number | undefined;
+  /** False for invalidations, and for requests that other callers wait for. */
+  readonly isSheddable: boolean;
+  /** Whether the caller still waits. */
+  isWanted(): boolean;
+  /** Must not throw. */
+  run(): void;
+  reject(error: CacheError): void;
+};
+
+export type RequestQueueParts = {
+  readonly share: Pick<TurnShare, "isSpent" | "await">;
+  readonly clock: Pick<Clock, "now">;
+  readonly delays: Pick<DelayMeter, "queued" | "shed">;
+};
+
+const shedError = new CacheError("OVERLOADED", "the request queued too long; retry later");
+
+export class RequestQueue {
+  readonly #parts: RequestQueueParts;
+  readonly #shedder = new LoadShedder();
+  readonly #waiting = new RingBuffer<{ readonly request: QueuedRequest; readonly at: number }>();
+  #bytes = 0;
+
+  constructor(parts: RequestQueueParts) {
+    this.#parts = parts;
+  }
+
+  /** Whether a new request may run without {@link add}. */
+  get isFree(): boolean {
+    return this.#waiting.length === 0 && !this.#parts.share.isSpent;
+  }
+
+  add(request: QueuedRequest): void {
+    const { share, clock } = this.#parts;
+    if (this.#waiting.length === 0) share.await(this.#serve);
+    this.#waiting.push({ request, at: clock.now() });
+    this.#bytes += requestBytes + request.bytes;
+    // Nothing is read meanwhile, which slows the senders down.
+    while (this.#bytes > limits.parkedBytesMax) this.#serveOldest();
+  }
+
+  /** The whole queue takes one place among those who wait for the share. */
+  readonly #serve = (): void => {
+    const { share } = this.#parts;
+    while (this.#waiting.length > 0 && !share.isSpent) this.#serveOldest();
+    if (this.#waiting.length > 0) share.await(this.#serve);
+  };
+
+  #serveOldest(): void {
+    const oldest = this.#waiting.shift();
+    if (oldest === undefined) return;
+    const { request, at } = oldest;
+    this.#bytes -= requestBytes + request.bytes;
+    if (this.#isLate(request, at) && request.isSheddable) {
+      this.#parts.delays.shed();
+      request.reject(shedError);
+    } else request.run();
+  }
+
+  #isLate({ timeoutMs: stated, isWanted }: QueuedRequest, queuedAt: number): boolean {
+    const now = this.#parts.clock.now();
+    const [waitedMs, timeoutMs] = [now - queuedAt, stated ?? assumedTimeoutMs];
+    this.#parts.delays.queued(waitedMs);
+    const isMissed = waitedMs >= timeoutMs && (stated !== undefined || !isWanted());
+    if (isMissed) this.#shedder.missed(timeoutMs, now);
+    return isMissed || this.#shedder.sheds(waitedMs, timeoutMs, now);
+  }
+}
