@@ -15,6 +15,7 @@ import { freePort } from "../support/port-block.js";
 
 const quiet = { onInfo: () => undefined, onWarning: () => undefined };
 const linked = { link: "deletes", ttl_max: "1h", max_bytes: "4mb" };
+const hourMs = 3_600_000;
 
 let node: OneNode;
 let cache: CacheClient;
@@ -64,13 +65,49 @@ it("spares items without a TTL in a gap, even if they get one later", async () =
   await redis.set("page", "old", "EX", 600);
   await node.call("CacheService.Invalidate", { namespace: "carts", local: true, gap: true });
   expect(await redis.get("page")).toBeNull();
-  for (const key of ["small", "large"]) await cache.namespace("carts").touch(key, { ttl: "10m" });
+  for (const key of ["small", "large"]) await redis.expire(key, 600);
   await cache.namespace("carts").touch("touched", { ttl: "10m" });
   await redis.multi().hset("changed", "a", "b").expire("changed", 600).exec();
   const sizes = carts.map(async (key) => (await redis.hkeys(key)).length);
   expect(await Promise.all(sizes)).toEqual([1, 2000, 2000, 2001]);
   await node.call("CacheService.Invalidate", { namespace: "carts", local: true, gap: true });
   expect(await redis.exists(...carts)).toBe(0);
+});
+
+it("keeps what CONFIG SET chose until a policy changes that setting", async () => {
+  const { out: policy } = await run("export");
+  const config = async () => (await cache.admin.namespace("pages")).config;
+  await redis.select(1);
+  await redis.config("SET", "notify-keyspace-events", "Ex", "maxmemory-policy", "volatile-lfu");
+  const kept = await run("apply -f -", policy);
+  expect(kept).toMatchObject({ out: "no changes\n", err: expect.stringContaining("CONFIG SET") });
+  await run("apply -f -", policy.replace("eviction: lru", "eviction: lfu"));
+  expect(await config()).toMatchObject({ eviction: "lfu", keyspaceEvents: "xE" });
+  await run("apply -f -", policy);
+  expect(await config()).toMatchObject({ eviction: "lru" });
+});
+
+it("limits every kind of renewal until a silent incoming link is removed", async () => {
+  await redis.select(1);
+  await node.call("InvalidationService.LinkHeartbeat", { cluster_id: "0123456789abcdef" });
+  expect((await run("link status")).out).toMatch(/INCOMING.*\n01234567 /);
+  await redis.set("k", "v");
+  await eventually(async () => expect(await redis.pttl("k")).toBeLessThan(hourMs - 200));
+  const script = "for i = 1, 300000 do end return redis.call('expire', KEYS[1], 3600)";
+  for (const renew of [
+    () => redis.expire("k", 3600),
+    () => redis.getex("k", "EX", 3600),
+    () => redis.persist("k"),
+    () => redis.multi().expire("k", 3600).exec(),
+    () => redis.eval(script, 1, "k"),
+    () => cache.namespace("pages").touch("k", { ttl: "1h" }),
+  ]) {
+    await renew();
+    expect(await redis.pttl("k")).toBeLessThan(hourMs - 190);
+  }
+  await cache.admin.removeLink("01234567");
+  const results = await redis.multi().expire("k", 3600).pttl("k").exec();
+  expect(results?.[1]?.[1]).toBeGreaterThan(hourMs - 190);
 });
 
 it("registers again in a rebuilt cluster, and replaces its link in the target", async () => {

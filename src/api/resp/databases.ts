@@ -101,7 +101,7 @@ export class Databases {
     return namespace === defaultNamespaceName ? 0 : this.configOf(namespace).redisDb || undefined;
   }
 
-  /** Changes settings of a namespace. Resolves with the reason if that fails. */
+  /** Changes settings of a namespace for CONFIG SET. Resolves with the reason if that fails. */
   configure(name: string, changes: Partial<NamespaceConfig>): Promise<CacheError | undefined> {
     const { namespaces, clusterVersion: present } = this.#options.node.state;
     const record = namespaces.get(name);
@@ -119,7 +119,13 @@ export class Databases {
     const tooNew = tooNewIn(config, present);
     if (tooNew)
       return Promise.resolve(needsVersion(tooNew.what, { needed: tooNew.needed, present }));
-    const command = { kind: "set-namespace", name, config, expectVersion: record.version } as const;
+    const command = {
+      kind: "set-namespace",
+      name,
+      config,
+      expectVersion: record.version,
+      isConfigSet: true,
+    } as const;
     return new Promise((resolve) => {
       this.#options.admin.change(command, this.#terms(), (changed) => {
         resolve(changed.ok ? undefined : changed.error);

@@ -159,6 +159,8 @@ export class ShardFastPath {
     const { namespace, key, dedupe } = item;
     const config = store.configOf(namespace)?.config;
     if (config === undefined || config.writeConcern === "insync" || store.hasDirty()) return false;
+    const time = this.replica.shardTime(now);
+    if (kind === "touch" && !store.mayRenewTo(namespace, expiresAt, time)) return false;
     let record: DataRecord | undefined;
     if (kind === "touch") record = { kind, namespace, key, expiresAt, dedupe };
     else if (kind === undefined) record = dedupe && { kind: "outcome", dedupe, insync: false };
