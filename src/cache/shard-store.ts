@@ -141,10 +141,6 @@ export class CacheShardStore implements ShardStore {
     const namespace = namespaceOfPlain(this.#state, plain);
     if (namespace === undefined) return false;
     const item = findPlain(this.#state, namespace, plain);
-    const state = this.#state;
-    // The general path logs the record that the load stamp of this miss needs.
-    const isAtSkip = state.skips.skippedAt === state.last;
-    if (isAtSkip && (item === none || !state.isLive(namespace, item, plain.time))) return false;
     out.isHit = this.#answer(namespace, item, plain.hash, plain.time, out);
     return true;
   }

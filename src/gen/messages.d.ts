@@ -12738,6 +12738,9 @@ export namespace cache {
             /** SessionOperation lock. */
             lock?: (cache.v1.LockRequest|null)|undefined;
 
+            /** Older nodes reject it with INVALID_ARGUMENT; call Invalidate there. */
+            invalidate?: (cache.v1.InvalidateRequest|null)|undefined;
+
             /**
              * The caller's sampled trace, for the node's log: a 16-byte trace id and an 8-byte span id. Unary
              * calls use the W3C Trace Context header `traceparent` instead.
@@ -12745,7 +12748,7 @@ export namespace cache {
             trace: Uint8Array;
 
             /** SessionOperation operation. */
-            operation?: ("get"|"set"|"delete"|"touch"|"increment"|"fill"|"cancel"|"limit"|"lock")|undefined;
+            operation?: ("get"|"set"|"delete"|"touch"|"increment"|"fill"|"cancel"|"limit"|"lock"|"invalidate")|undefined;
 
             /**
              * Creates a new SessionOperation instance using the specified properties.
@@ -12815,6 +12818,9 @@ export namespace cache {
                 /** SessionOperation lock */
                 lock?: (cache.v1.LockRequest.$Properties|null)|undefined;
 
+                /** Older nodes reject it with INVALID_ARGUMENT; call Invalidate there. */
+                invalidate?: (cache.v1.InvalidateRequest.$Properties|null)|undefined;
+
                 /**
                  * The caller's sampled trace, for the node's log: a 16-byte trace id and an 8-byte span id. Unary
                  * calls use the W3C Trace Context header `traceparent` instead.
@@ -12822,7 +12828,7 @@ export namespace cache {
                 trace?: (Uint8Array|null)|undefined;
 
                 /** SessionOperation operation */
-                operation?: ("get"|"set"|"delete"|"touch"|"increment"|"fill"|"cancel"|"limit"|"lock")|undefined;
+                operation?: ("get"|"set"|"delete"|"touch"|"increment"|"fill"|"cancel"|"limit"|"lock"|"invalidate")|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -12841,10 +12847,11 @@ export namespace cache {
               cancel?: number|null|undefined;
               limit?: cache.v1.LimitRequest.$Shape|null|undefined;
               lock?: cache.v1.LockRequest.$Shape|null|undefined;
+              invalidate?: cache.v1.InvalidateRequest.$Shape|null|undefined;
               trace?: Uint8Array|null|undefined;
               $unknowns?: Uint8Array[];
             } & (
-              ({ operation?: undefined; get?: null; set?: null; "delete"?: null; touch?: null; increment?: null; fill?: null; cancel?: null; limit?: null; lock?: null }|{ operation?: "get"; get: cache.v1.GetRequest.$Shape; set?: null; "delete"?: null; touch?: null; increment?: null; fill?: null; cancel?: null; limit?: null; lock?: null }|{ operation?: "set"; get?: null; set: cache.v1.SetRequest.$Shape; "delete"?: null; touch?: null; increment?: null; fill?: null; cancel?: null; limit?: null; lock?: null }|{ operation?: "delete"; get?: null; set?: null; "delete": cache.v1.DeleteRequest.$Shape; touch?: null; increment?: null; fill?: null; cancel?: null; limit?: null; lock?: null }|{ operation?: "touch"; get?: null; set?: null; "delete"?: null; touch: cache.v1.TouchRequest.$Shape; increment?: null; fill?: null; cancel?: null; limit?: null; lock?: null }|{ operation?: "increment"; get?: null; set?: null; "delete"?: null; touch?: null; increment: cache.v1.IncrementRequest.$Shape; fill?: null; cancel?: null; limit?: null; lock?: null }|{ operation?: "fill"; get?: null; set?: null; "delete"?: null; touch?: null; increment?: null; fill: cache.v1.FillRequest.$Shape; cancel?: null; limit?: null; lock?: null }|{ operation?: "cancel"; get?: null; set?: null; "delete"?: null; touch?: null; increment?: null; fill?: null; cancel: number; limit?: null; lock?: null }|{ operation?: "limit"; get?: null; set?: null; "delete"?: null; touch?: null; increment?: null; fill?: null; cancel?: null; limit: cache.v1.LimitRequest.$Shape; lock?: null }|{ operation?: "lock"; get?: null; set?: null; "delete"?: null; touch?: null; increment?: null; fill?: null; cancel?: null; limit?: null; lock: cache.v1.LockRequest.$Shape })
+              ({ operation?: undefined; get?: null; set?: null; "delete"?: null; touch?: null; increment?: null; fill?: null; cancel?: null; limit?: null; lock?: null; invalidate?: null }|{ operation?: "get"; get: cache.v1.GetRequest.$Shape; set?: null; "delete"?: null; touch?: null; increment?: null; fill?: null; cancel?: null; limit?: null; lock?: null; invalidate?: null }|{ operation?: "set"; get?: null; set: cache.v1.SetRequest.$Shape; "delete"?: null; touch?: null; increment?: null; fill?: null; cancel?: null; limit?: null; lock?: null; invalidate?: null }|{ operation?: "delete"; get?: null; set?: null; "delete": cache.v1.DeleteRequest.$Shape; touch?: null; increment?: null; fill?: null; cancel?: null; limit?: null; lock?: null; invalidate?: null }|{ operation?: "touch"; get?: null; set?: null; "delete"?: null; touch: cache.v1.TouchRequest.$Shape; increment?: null; fill?: null; cancel?: null; limit?: null; lock?: null; invalidate?: null }|{ operation?: "increment"; get?: null; set?: null; "delete"?: null; touch?: null; increment: cache.v1.IncrementRequest.$Shape; fill?: null; cancel?: null; limit?: null; lock?: null; invalidate?: null }|{ operation?: "fill"; get?: null; set?: null; "delete"?: null; touch?: null; increment?: null; fill: cache.v1.FillRequest.$Shape; cancel?: null; limit?: null; lock?: null; invalidate?: null }|{ operation?: "cancel"; get?: null; set?: null; "delete"?: null; touch?: null; increment?: null; fill?: null; cancel: number; limit?: null; lock?: null; invalidate?: null }|{ operation?: "limit"; get?: null; set?: null; "delete"?: null; touch?: null; increment?: null; fill?: null; cancel?: null; limit: cache.v1.LimitRequest.$Shape; lock?: null; invalidate?: null }|{ operation?: "lock"; get?: null; set?: null; "delete"?: null; touch?: null; increment?: null; fill?: null; cancel?: null; limit?: null; lock: cache.v1.LockRequest.$Shape; invalidate?: null }|{ operation?: "invalidate"; get?: null; set?: null; "delete"?: null; touch?: null; increment?: null; fill?: null; cancel?: null; limit?: null; lock?: null; invalidate: cache.v1.InvalidateRequest.$Shape })
             );
         }
 
@@ -13082,8 +13089,11 @@ export namespace cache {
             /** SessionResult lock. */
             lock?: (cache.v1.LockResponse|null)|undefined;
 
+            /** SessionResult invalidate. */
+            invalidate?: (cache.v1.InvalidateResponse|null)|undefined;
+
             /** SessionResult result. */
-            result?: ("get"|"set"|"delete"|"touch"|"increment"|"fill"|"error"|"limit"|"lock")|undefined;
+            result?: ("get"|"set"|"delete"|"touch"|"increment"|"fill"|"error"|"limit"|"lock"|"invalidate")|undefined;
 
             /**
              * Creates a new SessionResult instance using the specified properties.
@@ -13147,8 +13157,11 @@ export namespace cache {
                 /** SessionResult lock */
                 lock?: (cache.v1.LockResponse.$Properties|null)|undefined;
 
+                /** SessionResult invalidate */
+                invalidate?: (cache.v1.InvalidateResponse.$Properties|null)|undefined;
+
                 /** SessionResult result */
-                result?: ("get"|"set"|"delete"|"touch"|"increment"|"fill"|"error"|"limit"|"lock")|undefined;
+                result?: ("get"|"set"|"delete"|"touch"|"increment"|"fill"|"error"|"limit"|"lock"|"invalidate")|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -13166,9 +13179,10 @@ export namespace cache {
               error?: cache.v1.Error.$Shape|null|undefined;
               limit?: cache.v1.LimitResponse.$Shape|null|undefined;
               lock?: cache.v1.LockResponse.$Shape|null|undefined;
+              invalidate?: cache.v1.InvalidateResponse.$Shape|null|undefined;
               $unknowns?: Uint8Array[];
             } & (
-              ({ result?: undefined; get?: null; set?: null; "delete"?: null; touch?: null; increment?: null; fill?: null; error?: null; limit?: null; lock?: null }|{ result?: "get"; get: cache.v1.GetResponse.$Shape; set?: null; "delete"?: null; touch?: null; increment?: null; fill?: null; error?: null; limit?: null; lock?: null }|{ result?: "set"; get?: null; set: cache.v1.SetResponse.$Shape; "delete"?: null; touch?: null; increment?: null; fill?: null; error?: null; limit?: null; lock?: null }|{ result?: "delete"; get?: null; set?: null; "delete": cache.v1.DeleteResponse.$Shape; touch?: null; increment?: null; fill?: null; error?: null; limit?: null; lock?: null }|{ result?: "touch"; get?: null; set?: null; "delete"?: null; touch: cache.v1.TouchResponse.$Shape; increment?: null; fill?: null; error?: null; limit?: null; lock?: null }|{ result?: "increment"; get?: null; set?: null; "delete"?: null; touch?: null; increment: cache.v1.IncrementResponse.$Shape; fill?: null; error?: null; limit?: null; lock?: null }|{ result?: "fill"; get?: null; set?: null; "delete"?: null; touch?: null; increment?: null; fill: cache.v1.FillResponse.$Shape; error?: null; limit?: null; lock?: null }|{ result?: "error"; get?: null; set?: null; "delete"?: null; touch?: null; increment?: null; fill?: null; error: cache.v1.Error.$Shape; limit?: null; lock?: null }|{ result?: "limit"; get?: null; set?: null; "delete"?: null; touch?: null; increment?: null; fill?: null; error?: null; limit: cache.v1.LimitResponse.$Shape; lock?: null }|{ result?: "lock"; get?: null; set?: null; "delete"?: null; touch?: null; increment?: null; fill?: null; error?: null; limit?: null; lock: cache.v1.LockResponse.$Shape })
+              ({ result?: undefined; get?: null; set?: null; "delete"?: null; touch?: null; increment?: null; fill?: null; error?: null; limit?: null; lock?: null; invalidate?: null }|{ result?: "get"; get: cache.v1.GetResponse.$Shape; set?: null; "delete"?: null; touch?: null; increment?: null; fill?: null; error?: null; limit?: null; lock?: null; invalidate?: null }|{ result?: "set"; get?: null; set: cache.v1.SetResponse.$Shape; "delete"?: null; touch?: null; increment?: null; fill?: null; error?: null; limit?: null; lock?: null; invalidate?: null }|{ result?: "delete"; get?: null; set?: null; "delete": cache.v1.DeleteResponse.$Shape; touch?: null; increment?: null; fill?: null; error?: null; limit?: null; lock?: null; invalidate?: null }|{ result?: "touch"; get?: null; set?: null; "delete"?: null; touch: cache.v1.TouchResponse.$Shape; increment?: null; fill?: null; error?: null; limit?: null; lock?: null; invalidate?: null }|{ result?: "increment"; get?: null; set?: null; "delete"?: null; touch?: null; increment: cache.v1.IncrementResponse.$Shape; fill?: null; error?: null; limit?: null; lock?: null; invalidate?: null }|{ result?: "fill"; get?: null; set?: null; "delete"?: null; touch?: null; increment?: null; fill: cache.v1.FillResponse.$Shape; error?: null; limit?: null; lock?: null; invalidate?: null }|{ result?: "error"; get?: null; set?: null; "delete"?: null; touch?: null; increment?: null; fill?: null; error: cache.v1.Error.$Shape; limit?: null; lock?: null; invalidate?: null }|{ result?: "limit"; get?: null; set?: null; "delete"?: null; touch?: null; increment?: null; fill?: null; error?: null; limit: cache.v1.LimitResponse.$Shape; lock?: null; invalidate?: null }|{ result?: "lock"; get?: null; set?: null; "delete"?: null; touch?: null; increment?: null; fill?: null; error?: null; limit?: null; lock: cache.v1.LockResponse.$Shape; invalidate?: null }|{ result?: "invalidate"; get?: null; set?: null; "delete"?: null; touch?: null; increment?: null; fill?: null; error?: null; limit?: null; lock?: null; invalidate: cache.v1.InvalidateResponse.$Shape })
             );
         }
 
@@ -13465,7 +13479,7 @@ export namespace cache {
             /** InvalidatedShard epoch. */
             epoch: number;
 
-            /** The sequence number of the invalidation's last record. Later reads of the shard reflect it. */
+            /** The sequence number from which on the shard has none of the invalidated items. */
             sequence: number;
 
             /** InvalidatedShard achieved. */
@@ -13518,7 +13532,7 @@ export namespace cache {
                 /** InvalidatedShard epoch */
                 epoch?: (number|null)|undefined;
 
-                /** The sequence number of the invalidation's last record. Later reads of the shard reflect it. */
+                /** The sequence number from which on the shard has none of the invalidated items. */
                 sequence?: (number|null)|undefined;
 
                 /** InvalidatedShard achieved */

@@ -18760,12 +18760,13 @@ export const cache = $root.cache = (() => {
             SessionOperation.prototype.cancel = null;
             SessionOperation.prototype.limit = null;
             SessionOperation.prototype.lock = null;
+            SessionOperation.prototype.invalidate = null;
             SessionOperation.prototype.trace = $util.newBuffer([]);
 
             let $oneOfFields;
 
             $Object.defineProperty(SessionOperation.prototype, "operation", {
-                get: $util.oneOfGetter($oneOfFields = ["get", "set", "delete", "touch", "increment", "fill", "cancel", "limit", "lock"]),
+                get: $util.oneOfGetter($oneOfFields = ["get", "set", "delete", "touch", "increment", "fill", "cancel", "limit", "lock", "invalidate"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -18804,6 +18805,8 @@ export const cache = $root.cache = (() => {
                     $root.cache.v1.LimitRequest.encode(message.limit, writer.uint32(90).fork(), _depth + 1).ldelim();
                 if (message.lock != null && $Object.hasOwnProperty.call(message, "lock"))
                     $root.cache.v1.LockRequest.encode(message.lock, writer.uint32(98).fork(), _depth + 1).ldelim();
+                if (message.invalidate != null && $Object.hasOwnProperty.call(message, "invalidate"))
+                    $root.cache.v1.InvalidateRequest.encode(message.invalidate, writer.uint32(106).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -18916,6 +18919,13 @@ export const cache = $root.cache = (() => {
                                 break;
                             message.lock = $root.cache.v1.LockRequest.decode(reader, reader.size(), $undefined, _depth + 1, message.lock);
                             message.operation = "lock";
+                            continue;
+                        }
+                    case 13: {
+                            if (wireType !== 2)
+                                break;
+                            message.invalidate = $root.cache.v1.InvalidateRequest.decode(reader, reader.size(), $undefined, _depth + 1, message.invalidate);
+                            message.operation = "invalidate";
                             continue;
                         }
                     case 10: {
@@ -19212,11 +19222,12 @@ export const cache = $root.cache = (() => {
             SessionResult.prototype.error = null;
             SessionResult.prototype.limit = null;
             SessionResult.prototype.lock = null;
+            SessionResult.prototype.invalidate = null;
 
             let $oneOfFields;
 
             $Object.defineProperty(SessionResult.prototype, "result", {
-                get: $util.oneOfGetter($oneOfFields = ["get", "set", "delete", "touch", "increment", "fill", "error", "limit", "lock"]),
+                get: $util.oneOfGetter($oneOfFields = ["get", "set", "delete", "touch", "increment", "fill", "error", "limit", "lock", "invalidate"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -19251,6 +19262,8 @@ export const cache = $root.cache = (() => {
                     $root.cache.v1.LimitResponse.encode(message.limit, writer.uint32(74).fork(), _depth + 1).ldelim();
                 if (message.lock != null && $Object.hasOwnProperty.call(message, "lock"))
                     $root.cache.v1.LockResponse.encode(message.lock, writer.uint32(82).fork(), _depth + 1).ldelim();
+                if (message.invalidate != null && $Object.hasOwnProperty.call(message, "invalidate"))
+                    $root.cache.v1.InvalidateResponse.encode(message.invalidate, writer.uint32(90).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -19354,6 +19367,13 @@ export const cache = $root.cache = (() => {
                                 break;
                             message.lock = $root.cache.v1.LockResponse.decode(reader, reader.size(), $undefined, _depth + 1, message.lock);
                             message.result = "lock";
+                            continue;
+                        }
+                    case 11: {
+                            if (wireType !== 2)
+                                break;
+                            message.invalidate = $root.cache.v1.InvalidateResponse.decode(reader, reader.size(), $undefined, _depth + 1, message.invalidate);
+                            message.result = "invalidate";
                             continue;
                         }
                     }

@@ -208,7 +208,12 @@ export class CacheClient implements AsyncDisposable {
       backoff: dataBackoff,
       fallback: new Fallback(),
       underWay: this.#underWay,
-      invalidator: new Invalidator({ ...shared, detours, backoff: slowBackoff }),
+      invalidator: new Invalidator({
+        ...shared,
+        streams: this.#streams,
+        detours,
+        backoff: slowBackoff,
+      }),
       keys: new KeyScanner({ ...shared, backoff: slowBackoff }),
     };
     this.admin = new AdminClient({ ...shared, backoff: slowBackoff });

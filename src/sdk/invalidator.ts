@@ -6,11 +6,13 @@ import { cacheServiceDefinition } from "../gen/services.js";
 import { CacheError } from "../model/cache-error.js";
 import { limits } from "../model/limits.js";
 import { slotOf } from "../model/slot.js";
+import { tagHomeOf } from "../model/tag-skips.js";
 import { failureOf } from "./call/call-failure.js";
 import type { Detours } from "./call/detours.js";
 import { type GuardParts, unlessDown } from "./call/reachability.js";
 import { type BackoffOptions, nextDelay } from "./call/retry-policy.js";
-import { type CallPool, callUnary } from "./call/unary-call.js";
+import { type InvalidationStreams, invalidateOnStream } from "./call/stream-invalidation.js";
+import { type CallPool, type CallTarget, callUnary } from "./call/unary-call.js";
 import { type CallOptions, checkCallOptions, tellRetry, timeoutOf } from "./call-options.js";
 import type { Router } from "./map/router.js";
 import { type Receipt, receiptOf, withRegions } from "./receipt.js";
@@ -84,10 +86,13 @@ export function checkInvalidateOptions(options: InvalidateOptions): void {
   throw new CacheError("INVALID_ARGUMENT", text);
 }
 
-export class Invalidator {
-  readonly #parts: InvalidatorParts;
+type Request = { namespace: string; keys: Uint8Array[]; tags: string[] };
+type Parts = InvalidatorParts & { readonly streams: InvalidationStreams };
 
-  constructor(parts: InvalidatorParts) {
+export class Invalidator {
+  readonly #parts: Parts;
+
+  constructor(parts: Parts) {
     this.#parts = parts;
   }
 
@@ -142,10 +147,10 @@ export class Invalidator {
   }
 
   /**
-   * The node for the next attempt, initially the primary of the first key. While the client's
-   * region is partitioned, it is the region's entry node.
+   * The node for the next attempt, initially the primary of the first key. Tags meet at their home
+   * shard, where they share rounds. While the client's region is partitioned, it is its entry node.
    */
-  #addressFor(key: Uint8Array | undefined, tried: ReadonlySet<string>): string {
+  #addressFor({ namespace, keys: [key], tags }: Request, tried: ReadonlySet<string>): string {
     const { router, now, reachability, detours } = this.#parts;
     if (tried.size === 0 && reachability.entry !== undefined) return reachability.entry;
     const primary = key && router.primaryAddress(router.shardOf(slotOf(key)));
@@ -153,12 +158,34 @@ export class Invalidator {
       router.map.shards.some((shard) => router.primaryAddress(shard) === address);
     const way = key === undefined ? detours?.toAny(leads) : detours?.to(primary);
     if (way !== undefined && !tried.has(way)) return way;
-    if (key === undefined || tried.size > 0) return router.any(tried, now());
-    return router.route(slotOf(key), [], now()).address;
+    if (tried.size > 0 || (!key && tags.length === 0)) return router.any(tried, now());
+    const { address } = router.route(key ? slotOf(key) : tagHomeOf(namespace), [], now());
+    // A node of the client's region reports a partition at once, whereas a remote one is silent.
+    const isNear = router.nearby.length === 0 || router.nearby.includes(address);
+    return key || isNear ? address : router.any(tried, now());
+  }
+
+  async #send(
+    message: cache.v1.InvalidateRequest.$Properties,
+    target: CallTarget,
+  ): Promise<cache.v1.InvalidateResponse> {
+    const { streams, now } = this.#parts;
+    const method = cacheServiceDefinition.invalidate;
+    // Lists of keys and the batches of links may be large enough to stall a stream.
+    if (!message.tags?.length || message.fromLink) return callUnary(method, message, target);
+    const began = now();
+    try {
+      return await invalidateOnStream(streams, message, target, began);
+    } catch (error) {
+      // Older nodes have only the unary method.
+      if (!(error instanceof CacheError) || error.code !== "INVALID_ARGUMENT") throw error;
+      const timeoutMs = target.timeoutMs - (now() - began);
+      return callUnary(method, message, { ...target, timeoutMs });
+    }
   }
 
   async #part(
-    request: { namespace: string; keys: Uint8Array[]; tags: string[] },
+    request: Request,
     options: InvalidateOptions,
     deadline: number,
     sleep: InvalidatorParts["sleep"],
@@ -174,12 +201,11 @@ export class Invalidator {
     const tried = new Set<string>();
     let uncertain = false;
     for (let attempt = 1; ; attempt++) {
-      const address = this.#addressFor(request.keys[0], tried);
+      const address = this.#addressFor(request, tried);
       const timeoutMs = Math.min(patience * attempt, deadline - now());
       try {
         const target = { pool, address, timeoutMs, signal: options.signal };
-        const method = cacheServiceDefinition.invalidate;
-        return receiptOf(await callUnary(method, message, target));
+        return receiptOf(await this.#send(message, target));
       } catch (error) {
         if (!(error instanceof CacheError)) throw error;
         if (error.retryable) detours?.failed(address);

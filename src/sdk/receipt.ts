@@ -12,7 +12,7 @@ export type ShardReceipt = {
   /** The range of hash slots, inclusive. */
   readonly slots: SlotRange;
   readonly epoch: Epoch;
-  /** The sequence number of the invalidation's last record. Later reads of the shard reflect it. */
+  /** The sequence number from which on the shard has none of the invalidated items. */
   readonly sequence: number;
   /** The number of replicas that had applied it when the response was sent. */
   readonly achieved: number;

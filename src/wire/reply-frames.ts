@@ -18,6 +18,7 @@ export const resultField = {
   error: 8,
   limit: 9,
   lock: 10,
+  invalidate: 11,
 } as const;
 
 /** The values of GetResponse.Status and SetResponse.Status that are written here. */
@@ -187,7 +188,7 @@ export class ResultFrame {
     while (from.at < end) {
       const key = from.varint();
       if (key === 0x08) this.tag = from.varint();
-      else if ((key & 7) === 2 && key >= 0x12 && key <= 0x52) {
+      else if ((key & 7) === 2 && key >= 0x12 && key <= 0x5a) {
         this.field = key >>> 3;
         this.end = from.end(end);
         this.at = from.at;

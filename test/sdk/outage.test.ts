@@ -66,10 +66,10 @@ class World {
   constructor() {
     const settings = { timeoutMs: 5000, tryTimeoutMs: 600, attemptsMax: 100 };
     const { pool, router, reachability } = this;
-    const shared = { pool, router, reachability, settings, now };
+    const streams = { submit: (one: Attempt) => this.#answer(one), cancel: () => undefined };
+    const shared = { streams, pool, router, reachability, settings, now };
     this.items = new NamespaceClient("default", text, {
       ...shared,
-      streams: { submit: (attempt) => this.#answer(attempt), cancel: () => undefined },
       identities: new IdentitySource(clientId("c")),
       budget: new RetryBudget(),
       events: new Events(),

@@ -40,6 +40,28 @@ it("is over for every near cache when all were waited for", async () => {
   }
 });
 
+it("gives concurrent calls one receipt, and stores only loads that follow it", async () => {
+  await items().invalidateTags(["first"]);
+  const keys = Array.from({ length: 8 }, (_, at) => `row-${at}`);
+  const stamps = async () => {
+    const misses = await Promise.all(keys.map((key) => items().lookup(key)));
+    return misses.map((miss) => (miss.status === "MISS" ? miss.loadStamp : 0));
+  };
+  const before = await stamps();
+  const receipts = await Promise.all(keys.map((key) => items().invalidateTags([key])));
+  const after = await stamps();
+  expect(new Set(receipts.map(({ id }) => id)).size).toBeLessThan(keys.length);
+  const { shards } = await items().invalidateTags(["last"], { wait: "all" });
+  const expected = shards.map((part) => ({ ...part, sequence: expect.any(Number) }));
+  expect(receipts[0]?.shards).toEqual(expected);
+  expect(shards.at(-1)).toMatchObject({ slots: { hi: 16_383 }, achieved: 1, outcome: "DONE" });
+  for (const [at, key] of keys.entries()) {
+    const late = await items().set(key, "old", { tags: [key], loadStamp: before[at] });
+    const fresh = await items().set(key, "new", { tags: [key], loadStamp: after[at] });
+    expect([late.stored, fresh.stored]).toEqual([false, true]);
+  }
+});
+
 it("tells afterwards who has it, and after how long", async () => {
   await items().set("b", "followed");
   await kept("b");

@@ -92,7 +92,7 @@ function readReply(plain: FastPath, row: ShardFastPath, self: NodeId): DataReply
   if (result.isHit) result.writtenAt = row.store.writtenAt(item, result.version);
   const reply = replyToRead(result, result.isHit, {
     now: item.time,
-    last: row.replica.last(),
+    last: result.isHit ? row.replica.last() : row.loadStamp(plain.now),
     servedBy: { node: self, role: "primary", lagMs: 0 },
     origin: originOf(plain, row),
   });

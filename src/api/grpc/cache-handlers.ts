@@ -13,16 +13,14 @@ import type { TraceContext } from "../../model/trace-context.js";
 import { openWindow } from "../../platform/peer/peer-window.js";
 import type { ClientCache } from "../../service/client-cache.js";
 import { giveBack } from "../../service/give-back.js";
-import type {
-  InvalidationReceipt,
-  InvalidationService,
-} from "../../service/invalidation/invalidation.js";
+import type { InvalidationService } from "../../service/invalidation/invalidation.js";
 import { cursorEnd, type KeyScan } from "../../service/key-scan.js";
 import type { ReadYourWrites } from "../../service/read-your-writes.js";
 import { dataRefusal, lateRefusal } from "../admission/data-access.js";
 import { coordinationResult, limitRequest, lockRequest } from "./coordination-translation.js";
 import { asCacheError, errorMessage } from "./error-status.js";
-import { invalidateResponse, invalidation, unreachedParts } from "./invalidate-translation.js";
+import { runInvalidation } from "./invalidate-call.js";
+import { invalidateResponse } from "./invalidate-translation.js";
 import { fillRequest, fillResponse } from "./load-translation.js";
 import { ReadYourWritesTable } from "./read-your-writes.js";
 import {
@@ -159,21 +157,10 @@ function invalidateHandler(
   const handle = unary<Message<"InvalidateRequest">, cache.v1.InvalidateResponse.$Properties>(
     context,
     (request, deadline, reply, _caller, trace) => {
-      const asked = { ...invalidation(request, deadline), trace };
-      if (!asked.wholeNamespace && asked.keys.length + asked.tags.length === 0) {
-        reply.ok({ mapVersion: backend.map().mapVersion });
-        return;
-      }
-      backend.invalidations.invalidate(asked, (result) => {
-        if (result.ok) {
-          connections.of(reply.peer, context.clock.now())?.noteAll(result.receipt.parts);
-        }
-        if (!result.ok) reply.fail(result.error);
-        else if (result.receipt.complete) {
-          // A part for each key would fill the flow control window of a distant caller.
-          const receipt = request.fromLink ? { ...result.receipt, parts: [] } : result.receipt;
-          reply.ok(invalidateResponse(receipt, backend.map().mapVersion));
-        } else reply.fail(incomplete(result.receipt));
+      runInvalidation(backend.invalidations, request, { deadline, trace }, (result, parts) => {
+        connections.of(reply.peer, context.clock.now())?.noteAll(parts);
+        if (result instanceof CacheError) reply.fail(result);
+        else reply.ok(invalidateResponse(result, backend.map().mapVersion));
       });
     },
   );
@@ -264,23 +251,6 @@ function runBatch(
       refuse(at, error);
     }
   }
-}
-
-/** The most nodes and near caches that an error names. */
-const namedMax = 8;
-
-/** Some shards were not reached. Their items may or may not be invalidated. */
-function incomplete(receipt: InvalidationReceipt): CacheError {
-  const parts = receipt.parts.filter((part) => part.error !== undefined);
-  // Whoever may still have the old values is named, not only the first of them.
-  const missing = [...new Set(parts.flatMap((part) => part.missing))];
-  const others = missing.length - namedMax;
-  const names = missing.slice(0, namedMax).join(", ") + (others > 0 ? ` and ${others} more` : "");
-  const failed = parts.find((part) => part.missing.length === 0)?.error?.message;
-  const reasons = [failed ?? [], missing.length > 0 ? `${names} did not confirm` : []].flat();
-  const count = `${parts.length} of ${receipt.parts.length}`;
-  const text = `invalidation was not confirmed on ${count} shards: ${reasons.join("; ")}`;
-  return new CacheError("INDETERMINATE", text, { details: { unreached: unreachedParts(receipt) } });
 }
 
 function tooMuch(): CacheError {

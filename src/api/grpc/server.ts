@@ -105,6 +105,7 @@ export class GrpcServer {
       cache: services.cacheFor("session"),
       plain: services.fastPathFor("session"),
       connect: services.connect,
+      invalidations,
       self: options.topology.self,
     });
     this.#subscribers = new SubscribeStreams(context, invalidations.subscriptions);

@@ -72,6 +72,14 @@ export class ShardFastPath {
     return epoch === 0 || epoch === this.#epoch;
   }
 
+  /** The stamp of a load that begins now. It must exceed those from before a skipped tag. */
+  loadStamp(now: Instant): Sequence {
+    const { store, replica } = this;
+    // ⚑ load-stamp-follows-skip
+    if (store.skips.skippedAt !== replica.last() || !replica.isPrimary()) return replica.last();
+    return this.#parts.append([{ kind: "time", now: replica.shardTime(now) }], now);
+  }
+
   /** Call it before anything but the lease may end its service. */
   withdraw(): void {
     this.#epoch = 0;

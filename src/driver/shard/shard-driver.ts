@@ -311,8 +311,7 @@ export class ShardDriver {
     if (request.kind === "fill") this.#loads.returned(request);
     // Replicas cannot advance their load stamps, so the next load would be rejected as well.
     // ⚑ rejected-load-advances-stamp
-    if (request.kind === "set" && request.loadStamp !== undefined) this.#loadStamp(call.now);
-    if (request.kind === "step" && request.isRead) this.#loadStamp(call.now);
+    if (request.kind === "set" && request.loadStamp !== undefined) this.row.loadStamp(call.now);
     const admitted = this.#admit(request, call.now);
     const isTaken = admitted !== undefined && this.#writes.run(admitted, call);
     this.#waits.serve();
@@ -647,14 +646,6 @@ export class ShardDriver {
     };
   }
 
-  /** The stamp of a load that begins now. It must exceed those from before a skipped tag. */
-  #loadStamp(now: Instant): Sequence {
-    const { store, replica } = this;
-    // ⚑ load-stamp-follows-skip
-    if (store.skips.skippedAt !== replica.last() || !replica.isPrimary()) return replica.last();
-    return this.#append([{ kind: "time", now: replica.shardTime(now) }], now);
-  }
-
   #getReply(hit: boolean, now: Instant): GetReply {
     const { replica } = this;
     const { self, mapVersion } = this.#options;
@@ -662,7 +653,7 @@ export class ShardDriver {
     const role = isPrimary ? "primary" : "backup";
     return replyToRead(this.#read, hit, {
       now: replica.shardTime(now),
-      last: hit ? replica.last() : this.#loadStamp(now),
+      last: hit ? replica.last() : this.row.loadStamp(now),
       servedBy: { node: self.node, role, lagMs: isPrimary ? 0 : this.#lagMs(now) },
       origin: { shard: this.shard, epoch: replica.epoch(), mapVersion: mapVersion() },
     });

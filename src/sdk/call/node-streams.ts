@@ -1,5 +1,5 @@
-// All request streams of a client: one per node, a second one for large values, and the timer that
-// detects overdue attempts.
+// All request streams of a client: one per node, others for large values and invalidations, and the
+// timer that detects overdue attempts.
 
 import { cache } from "../../gen/messages.js";
 import type { Attempt } from "./attempt.js";
@@ -85,5 +85,6 @@ export class NodeStreams {
 
 /** The stream for an attempt. Small operations would wait behind a large one. */
 function nameOf({ address, operation }: Attempt): string {
+  if (operation.isApart) return `${address} apart`;
   return operation.isLarge ? `${address} large` : address;
 }

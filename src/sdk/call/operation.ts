@@ -44,6 +44,8 @@ export type Operation<Result = unknown> = {
   readonly waitMs?: number;
   /** Whether sending it takes so long that other operations should not wait behind it. */
   readonly isLarge?: boolean;
+  /** Whether it has its own stream, so that it neither queues behind others nor slows them. */
+  readonly isApart?: boolean;
   /** Called when the answer arrives after the caller has left. */
   unheard?(from: FrameReader, result: ResultFrame): void;
 };

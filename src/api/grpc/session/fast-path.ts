@@ -55,7 +55,7 @@ export class SessionFastPath {
     if (row === undefined) return false;
     this.#tags[this.#answered++] = tag;
     if (!result.isHit) {
-      writeMiss(out.results, tag, row.replica.last());
+      writeMiss(out.results, tag, row.loadStamp(this.#plain.now));
       return true;
     }
     const { expiresAt } = result;

@@ -34,6 +34,7 @@ import type { Caller } from "../../admission/guard.js";
 import type { RateLimiter } from "../../admission/rate-limiter.js";
 import type { TurnShare } from "../../admission/turn-share.js";
 import { errorEnding, errorMessage } from "../error-status.js";
+import { type Invalidations, runInvalidation, writeReceipt } from "../invalidate-call.js";
 import { batchResult } from "../reply-translation.js";
 import { keyField, namespaceName } from "../request-fields.js";
 import { batchItem } from "../request-translation.js";
@@ -47,6 +48,7 @@ import { OutgoingFrames } from "./outgoing-frames.js";
 export type RequestStreamBackend = {
   readonly cache: ClientCache;
   readonly plain: FastPath;
+  readonly invalidations: Invalidations;
   /** Called once for each stream. */
   readonly connect: () => ClientConnection;
   readonly self: string;
@@ -377,8 +379,42 @@ export class RequestStream {
       return;
     }
     const bytes = Buffer.from(this.#reader.buffer.subarray(start, end));
-    const { request, epoch } = batchItem(decoded(bytes));
-    this.#execute(tag, request, epoch);
+    const operation = decoded(bytes);
+    if (operation.invalidate) this.#invalidate(tag, operation.invalidate);
+    else {
+      const { request, epoch } = batchItem(operation);
+      this.#execute(tag, request, epoch);
+    }
+  }
+
+  #invalidate(tag: number, request: cache.v1.InvalidateRequest): void {
+    const { invalidations, map } = this.#backend;
+    const namespace = namespaceName(request.namespace);
+    const refusal = this.#context.guard.mayDo(this.#caller, "write", namespace);
+    if (refusal !== undefined) throw refusal;
+    const terms = { deadline: this.#admit(), trace: this.#traceOf(this.#operation) };
+    const open: Open = { tag, answered: false, at: -1 };
+    runInvalidation(invalidations, request, terms, (result) => {
+      if (open.answered) return;
+      this.#close(open);
+      if (result instanceof CacheError) return this.#refuse(tag, result);
+      writeReceipt(this.#out.results, tag, result, map().mapVersion);
+      this.#leave(tag);
+    });
+    if (open.answered) return;
+    open.at = this.#open.push(open) - 1;
+  }
+
+  /** The deadline of the current operation. @throws {CacheError} when too much is unanswered */
+  #admit(): Instant {
+    if (this.#unanswered() >= limits.sessionOperationsMax) {
+      const text =
+        `this stream has reached its limit of ${limits.sessionOperationsMax} ` +
+        "in-flight operations; back off and retry";
+      throw new CacheError("OVERLOADED", text);
+    }
+    const { deadlineMs } = this.#operation;
+    return answerBy(deadlineMs || limits.defaultDeadlineMs, this.#context.clock.now());
   }
 
   /** undefined = the operation needs the generated code. */
@@ -400,14 +436,7 @@ export class RequestStream {
     const refusal = dataRefusal(this.#context.guard, this.#caller, request);
     if (refusal !== undefined) throw refusal;
     const trace = this.#traceOf(this.#operation);
-    if (this.#unanswered() >= limits.sessionOperationsMax) {
-      const text =
-        `this stream has reached its limit of ${limits.sessionOperationsMax} ` +
-        "in-flight operations; back off and retry";
-      throw new CacheError("OVERLOADED", text);
-    }
-    const { deadlineMs } = this.#operation;
-    const deadline = answerBy(deadlineMs || limits.defaultDeadlineMs, this.#context.clock.now());
+    const deadline = this.#admit();
     const open: Open = { tag, answered: false, at: -1 };
     const isWanted = () => !open.answered;
     const options = { deadline, mayForward: true, epoch, isWanted, trace };

@@ -1,0 +1,96 @@
+// Runs a gRPC invalidation, for the unary method and for request streams.
+
+import type { Instant } from "../../base/time.js";
+import { cache } from "../../gen/messages.js";
+import { CacheError } from "../../model/cache-error.js";
+import type { TraceContext } from "../../model/trace-context.js";
+import type {
+  InvalidationReceipt,
+  InvalidationService,
+} from "../../service/invalidation/invalidation.js";
+import { FrameWriter } from "../../wire/frame-writer.js";
+import { resultField } from "../../wire/reply-frames.js";
+import { invalidateResponse, invalidation, unreachedParts } from "./invalidate-translation.js";
+
+export type Invalidations = Pick<InvalidationService, "invalidate">;
+
+const nothing: InvalidationReceipt = { id: "", complete: true, parts: [], appliedMs: new Map() };
+
+/**
+ * @param done gets a complete receipt or an error, and in either case the parts
+ * @throws {CacheError} when a field is out of range
+ */
+export function runInvalidation(
+  invalidations: Invalidations,
+  request: cache.v1.InvalidateRequest,
+  { deadline, trace }: { readonly deadline: Instant; readonly trace: TraceContext | undefined },
+  done: (result: InvalidationReceipt | CacheError, parts: InvalidationReceipt["parts"]) => void,
+): void {
+  const asked = { trace, ...invalidation(request, deadline) };
+  if (!asked.wholeNamespace && asked.keys.length + asked.tags.length === 0) {
+    done(nothing, []);
+    return;
+  }
+  invalidations.invalidate(asked, (result) => {
+    if (!result.ok) return done(result.error, []);
+    const { receipt } = result;
+    // A part for each key would fill the flow control window of a distant caller.
+    const shown = request.fromLink ? { ...receipt, parts: [] } : receipt;
+    done(receipt.complete ? shown : incomplete(receipt), receipt.parts);
+  });
+}
+
+/** The callers of a round share their receipt, so it is encoded once. */
+const encoded = new FrameWriter();
+let encodedReceipt: InvalidationReceipt | undefined;
+
+/** Writes a complete receipt as a SessionResult. Hot path: bench:mix. */
+export function writeReceipt(
+  to: FrameWriter,
+  tag: number,
+  receipt: InvalidationReceipt,
+  mapVersion: number,
+): void {
+  if (receipt !== encodedReceipt || receipt === nothing) encode(receipt, mapVersion);
+  const start = to.begin(0x0a, encoded.length);
+  to.uint(0x08, tag);
+  to.bytes(resultField.invalidate * 8 + 2, encoded.written);
+  to.end(start, encoded.length);
+}
+
+function encode(receipt: InvalidationReceipt, mapVersion: number): void {
+  encodedReceipt = receipt;
+  encoded.reset();
+  for (const { shard, slots, epoch, sequence, achieved } of receipt.parts) {
+    const part = encoded.begin(0x0a, 0);
+    encoded.uint(0x08, shard);
+    const range = encoded.begin(0x12, 0);
+    encoded.uint(0x08, slots.lo);
+    encoded.uint(0x10, slots.hi);
+    encoded.end(range, 0);
+    encoded.uint(0x18, epoch);
+    encoded.uint(0x20, sequence);
+    encoded.uint(0x28, achieved);
+    encoded.uint(0x30, cache.v1.InvalidatedShard.Outcome.DONE);
+    encoded.end(part, 0);
+  }
+  const rest = invalidateResponse({ ...receipt, parts: [] }, mapVersion);
+  encoded.raw(cache.v1.InvalidateResponse.encode(rest).finish());
+}
+
+/** The most nodes and near caches that an error names. */
+const namedMax = 8;
+
+/** Some shards were not reached. Their items may or may not be invalidated. */
+function incomplete(receipt: InvalidationReceipt): CacheError {
+  const parts = receipt.parts.filter((part) => part.error !== undefined);
+  // Whoever may still have the old values is named, not only the first of them.
+  const missing = [...new Set(parts.flatMap((part) => part.missing))];
+  const others = missing.length - namedMax;
+  const names = missing.slice(0, namedMax).join(", ") + (others > 0 ? ` and ${others} more` : "");
+  const failed = parts.find((part) => part.missing.length === 0)?.error?.message;
+  const reasons = [failed ?? [], missing.length > 0 ? `${names} did not confirm` : []].flat();
+  const count = `${parts.length} of ${receipt.parts.length}`;
+  const text = `invalidation was not confirmed on ${count} shards: ${reasons.join("; ")}`;
+  return new CacheError("INDETERMINATE", text, { details: { unreached: unreachedParts(receipt) } });
+}

@@ -1,0 +1,74 @@
+// One attempt of an invalidation on a node's request stream, which costs the node a fraction of a
+// unary call. The caller chooses the node and retries.
+
+import { cache } from "../../gen/messages.js";
+import type { CacheError } from "../../model/cache-error.js";
+import { slot } from "../../model/ids.js";
+import { resultField } from "../../wire/reply-frames.js";
+import { whenAborted } from "../call-options.js";
+import { Attempt } from "./attempt.js";
+import { abortedError, silentError, unbegunError } from "./call-failure.js";
+import type { NodeStreams } from "./node-streams.js";
+import { expectField, type Operation, writeWhole } from "./operation.js";
+import type { CallTarget } from "./unary-call.js";
+
+export type InvalidationStreams = Pick<NodeStreams, "submit" | "cancel">;
+
+/** @throws {CacheError} INVALID_ARGUMENT also if the node is too old for the operation */
+export function invalidateOnStream(
+  streams: InvalidationStreams,
+  invalidate: cache.v1.InvalidateRequest.$Properties,
+  { address, timeoutMs, signal }: CallTarget,
+  now: number,
+): Promise<cache.v1.InvalidateResponse> {
+  if (signal?.aborted) return Promise.reject(unbegunError(signal));
+  return new Promise((resolve, reject) => {
+    const end = (): void => {
+      owner.over = true;
+      stopListening?.();
+    };
+    const fail = (error: CacheError): void => {
+      end();
+      reject(error);
+    };
+    const owner = {
+      deadline: now + timeoutMs,
+      over: false,
+      answered: (_: Attempt, response: unknown): void => {
+        end();
+        resolve(response as cache.v1.InvalidateResponse);
+      },
+      failed: (_: Attempt, error: CacheError) => fail(error),
+      expired: () => fail(silentError(`${address} did not respond in time`)),
+      overdue: () => undefined,
+      isOvertaken: () => false,
+    };
+    // The node waits for other nodes, so a slow response says nothing about its health.
+    const route = { address, epoch: 0, settled: false };
+    const never = Number.POSITIVE_INFINITY;
+    const attempt = new Attempt(owner, operationOf(invalidate), route, now, never);
+    const stopListening =
+      signal &&
+      whenAborted(signal, () => {
+        streams.cancel(attempt);
+        fail(abortedError(signal));
+      });
+    streams.submit(attempt);
+  });
+}
+
+function operationOf(invalidate: cache.v1.InvalidateRequest.$Properties): Operation {
+  return {
+    // Like a delete, it is idempotent and never shed.
+    kind: "delete",
+    slot: slot(0),
+    requestSeq: 0,
+    anyCopy: false,
+    isApart: true,
+    write: (to, { tag, deadlineMs }) => writeWhole(to, { tag, deadlineMs, invalidate }),
+    read(from, result) {
+      expectField(result, resultField.invalidate, "delete");
+      return cache.v1.InvalidateResponse.decode(from.buffer.subarray(result.at, result.end));
+    },
+  };
+}
