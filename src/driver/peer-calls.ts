@@ -78,6 +78,7 @@ const methods = [
   "answers-lost",
   "link-heartbeat",
   "invalidate-5",
+  "runs",
 ] as const;
 export type CallMethod = (typeof methods)[number];
 

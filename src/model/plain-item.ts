@@ -4,7 +4,7 @@
 
 import { bytesIn, emptyView } from "../base/byte-ranges.js";
 import type { Dedupe, MutationOutcome, SetRecord } from "./data-record.js";
-import type { SetRequest, TtlChoice } from "./data-request.js";
+import type { RequestIdentity, SetRequest, TtlChoice } from "./data-request.js";
 import type { ClientId, NamespaceId, Sequence, ShardTime } from "./ids.js";
 import type { WriteConcern } from "./namespace-config.js";
 
@@ -64,6 +64,15 @@ export class PlainItem implements SetRecord, Dedupe {
     this.replaces = 0;
     this.#key = undefined;
     this.#value = undefined;
+  }
+
+  /** @param at where the client's ID lies in `view` */
+  identify({ clientId, requestSeq, ackedUpTo }: RequestIdentity, at: number, end: number): void {
+    this.clientId = clientId;
+    this.clientAt = at;
+    this.clientEnd = end;
+    this.requestSeq = requestSeq;
+    this.ackedUpTo = ackedUpTo;
   }
 
   /** The same set for those who take any. Key and value are views. */

@@ -1,6 +1,6 @@
 // Encodes RESP2 and RESP3 replies. Hot path: bench:mix.
 
-import { copyBytes } from "../base/byte-pool.js";
+import { copyBytes, pooledCopy } from "../base/byte-pool.js";
 import { copyRange, emptyView, viewOf } from "../base/byte-ranges.js";
 import { utf8 } from "../base/bytes.js";
 import { CacheError } from "../model/cache-error.js";
@@ -52,6 +52,21 @@ export class ReplyWriter {
     const taken = new Uint8Array(this.#buffer, this.#start, this.length);
     this.#start = this.#end;
     return taken;
+  }
+
+  /** Removes what was written since it had this length, and returns a short-lived copy. */
+  takeFrom(length: number): Uint8Array {
+    if (length === 0 && this.#bytes.length > pieceBytes) return this.take();
+    const taken = pooledCopy(this.#bytes, this.#start + length, this.#end);
+    this.cut(length);
+    return taken;
+  }
+
+  /** Bytes that are already encoded. */
+  encoded(source: DataView, start: number, length: number): void {
+    this.#reserve(length);
+    copyRange(this.#view, this.#end, source, start, length);
+    this.#end += length;
   }
 
   /** Gives away as much as somebody takes who keeps nothing. Its memory is then used again. */

@@ -45,10 +45,7 @@ export class FastPathRoute {
   readonly isBatched: boolean;
   readonly prefix: Uint8Array;
   /** Where its requests are counted, once there were some. */
-  gets: MeteredRequests | undefined = undefined;
-  loads: MeteredRequests | undefined = undefined;
-  sets: MeteredRequests | undefined = undefined;
-  lastMeter: MeteredRequests | undefined = undefined;
+  readonly meters: MeteredRequests[] = [];
 
   constructor(record: NamespaceRecord) {
     const { config } = record;
@@ -94,6 +91,8 @@ export class FastPath {
   #uncounted = 0;
   /** What a request of the last batch took. */
   eachMs = 0;
+  /** Whether the shard map has no primary on another node. */
+  leadsAll = false;
 
   constructor(node: FastPathNode, meter: ListenerMeter) {
     this.#node = node;
@@ -149,13 +148,8 @@ export class FastPath {
     if (!shard?.read(this.item, this.result, this.now, mayLoad || route.isLoaded)) {
       return undefined;
     }
-    if (mayLoad) {
-      route.loads ??= this.#meter.of("load", route.name);
-      this.#count(route.loads);
-    } else {
-      route.gets ??= this.#meter.of("get", route.name);
-      this.#count(route.gets);
-    }
+    this.served();
+    this.count(route, mayLoad ? "load" : "get");
     return shard;
   }
 
@@ -167,8 +161,9 @@ export class FastPath {
   write(route: FastPathRoute, epoch: number, mayWait: boolean): ShardFastPath | undefined {
     const shard = route.isWritten ? this.primary(route, epoch) : undefined;
     if (!shard?.set(this.item, this.now, mayWait)) return undefined;
-    route.sets ??= this.#meter.of("set", route.name);
-    if (!this.item.insync) this.#count(route.sets);
+    if (this.item.insync) return shard;
+    this.served();
+    this.count(route, "set");
     return shard;
   }
 
@@ -187,7 +182,7 @@ export class FastPath {
     const call = new DirectCall(now, deadline, after(now, limits.longDeadlineMs));
     if (!call.start(node, request, 0)) return undefined;
     if (call.reply !== undefined)
-      this.#meterOf(route, labelOf(request)).add(node.clock.now() - now, undefined);
+      this.meterOf(route, labelOf(request)).add(node.clock.now() - now, undefined);
     return call;
   }
 
@@ -199,25 +194,36 @@ export class FastPath {
     return shard?.primary?.node === node.self && node.shard(shard.id)?.row.servesAt(0) === true;
   }
 
-  /** Counts a request that the batch has answered through a view (batch-view.ts). */
-  count(route: FastPathRoute, kind: DataRequest["kind"]): void {
-    this.#count(this.#meterOf(route, kind));
+  /** Notes that the batch has a reply that depends on the lease. */
+  served(): void {
+    this.#answered++;
   }
 
-  /** The same for one that the node of its client will {@link meter}. */
-  countUnmetered(): void {
-    this.#answered++;
+  /** Adds a request that the batch has served to the listener's metrics. */
+  count(route: FastPathRoute, kind: DataRequest["kind"]): void {
+    const row = this.meterOf(route, kind);
+    if (row !== this.#row) {
+      this.#tellMeter();
+      this.#row = row;
+    }
+    this.#uncounted++;
   }
 
   /** Adds a successful request to the listener's metrics. */
   meter(namespace: string, kind: DataRequest["kind"], ms: number, error?: ErrorCode): void {
     const route = this.currentRouteOf(namespace);
-    if (route !== undefined) this.#meterOf(route, kind).add(ms, error);
+    if (route !== undefined) this.meterOf(route, kind).add(ms, error);
   }
 
-  #meterOf(route: FastPathRoute, kind: DataRequest["kind"]): MeteredRequests {
-    if (route.lastMeter?.operation !== kind) route.lastMeter = this.#meter.of(kind, route.name);
-    return route.lastMeter;
+  meterOf(route: FastPathRoute, kind: DataRequest["kind"]): MeteredRequests {
+    const { meters } = route;
+    for (let at = 0; at < meters.length; at++) {
+      const meter = meters[at] as MeteredRequests;
+      if (meter.operation === kind) return meter;
+    }
+    const meter = this.#meter.of(kind, route.name);
+    meters.push(meter);
+    return meter;
   }
 
   /** Ends the batch. False = the lease has ended, so none of its answers may leave. */
@@ -247,19 +253,11 @@ export class FastPath {
     this.#state = state;
     this.#map = this.#node.map();
     this.#slotTable = this.#map.slotTable;
+    this.leadsAll = this.#map.shards.every(({ primary }) => primary?.node === this.#node.self);
     if (state.namespaces === this.#namespaces) return;
     this.#namespaces = state.namespaces;
     this.#routes.clear();
     this.#lastRoute = undefined;
-  }
-
-  #count(row: MeteredRequests): void {
-    if (row !== this.#row) {
-      this.#tellMeter();
-      this.#row = row;
-    }
-    this.#uncounted++;
-    this.#answered++;
   }
 
   #tellMeter(): void {

@@ -16,8 +16,7 @@ import { NamespaceStatistics } from "./admin/namespace-statistics.js";
 import { Policies } from "./admin/policies.js";
 import { RegionStatistics } from "./admin/region-statistics.js";
 import { Resharding } from "./admin/resharding.js";
-import { BatchedCommands } from "./batch/batched-commands.js";
-import { type BatchProgram, CommandRunner } from "./batch/command-runner.js";
+import { RunForwarder } from "./batch/run-forwarder.js";
 import { CacheService } from "./cache-service.js";
 import type { ClientCache } from "./client-cache.js";
 import { ClientConnection } from "./client-connection.js";
@@ -42,7 +41,6 @@ import { RequestMeter } from "./traffic/request-meter.js";
 export type NodeServicesOptions = {
   /** The process id that status reports show. */
   readonly pid: number;
-  readonly batchProgram: BatchProgram;
   /** Splits shards that are this many times above the mean, even without `auto_split`. */
   readonly splitAbove?: number | undefined;
 };
@@ -59,7 +57,7 @@ export type NodeServices<Worker extends WorkerView = WorkerView> = ReturnType<
  */
 export function createNodeServices<Worker extends WorkerView>(
   node: NodeDriver,
-  { pid, batchProgram, splitAbove }: NodeServicesOptions,
+  { pid, splitAbove }: NodeServicesOptions,
 ) {
   useShapeCompiler(shapeCompiler);
   const { clock, timers } = node.options.ports;
@@ -101,9 +99,8 @@ export function createNodeServices<Worker extends WorkerView>(
   const cache = new ImportedCache(withOrigins, imported);
   const invalidations = importedInvalidations(shardInvalidations, gate);
   const meter = new RequestMeter((namespace) => namespaces().has(namespace));
-  const runner = new CommandRunner(new FastPath(dataNode, meter.door("redis")), batchProgram);
   return {
-    batched: new BatchedCommands(dataNode, runner),
+    forwarder: new RunForwarder(dataNode),
     slots,
     shards,
     incomingLinks,

@@ -19,7 +19,16 @@ afterAll(() => node[Symbol.asyncDispose]());
 
 const open = (port = node.proxy) => new PlainClient(dial(port, "127.0.0.1"));
 
-it("fails operations up to the last write if the lease ends, and repeats later reads", async () => {
+it.each([
+  [
+    ["HGET", "lapsed", "n"],
+    ["HINCRBY", "lapsed", "n", 1],
+  ],
+  [
+    ["GET", "plain"],
+    ["SET", "plain", 2],
+  ],
+])("fails a batch up to its last write if the lease ends: %j", async (read, write) => {
   using client = open();
   await client.call("HSET", "lapsed", "n", 0);
   // On a busy machine, the end of a time slice would split the pipeline.
@@ -28,10 +37,6 @@ it("fails operations up to the last write if the lease ends, and repeats later r
   vi.spyOn(FastPath.prototype, "end").mockImplementationOnce(function (this: FastPath) {
     return !end.call(this);
   });
-  const [read, write] = [
-    ["HGET", "lapsed", "n"],
-    ["HINCRBY", "lapsed", "n", 1],
-  ];
   const replies = await client.pipeline([read, write, ["MULTI"], write, ["EXEC"], read]);
   expect(replies.map((reply) => String(reply).split(" ")[0]).join(" ")).toBe(
     "-CLUSTERDOWN -INDETERMINATE OK QUEUED -INDETERMINATE 2",

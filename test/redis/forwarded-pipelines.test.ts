@@ -5,6 +5,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { Redis } from "ioredis";
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from "vitest";
 import { TurnShare } from "../../src/api/admission/turn-share.js";
+import { BatchExecutor } from "../../src/api/resp/batch/batch-executor.js";
 import { fromUtf8, utf8 } from "../../src/base/bytes.js";
 import { Random } from "../../src/base/random.js";
 import { CacheError, type ErrorCode } from "../../src/model/cache-error.js";
@@ -14,8 +15,7 @@ import { SlotSequences } from "../../src/model/slot-sequences.js";
 import { createStepProgram } from "../../src/redis/executor.js";
 import { decodeResult, PreparedCall } from "../../src/redis/steps.js";
 import { type CacheClient, connect } from "../../src/sdk/index.js";
-import { BatchedCommands } from "../../src/service/batch/batched-commands.js";
-import { CommandRunner } from "../../src/service/batch/command-runner.js";
+import { RunForwarder } from "../../src/service/batch/run-forwarder.js";
 import { PeerRequests } from "../../src/service/peer-requests.js";
 import { LoneShard } from "../cache/lone-shard.js";
 import { eventually } from "../eventually.js";
@@ -79,9 +79,9 @@ describe("at a node that forwards", () => {
     const seen = { sent: 0, open: 0, mostOpen: 0 };
     const requests = countRequests();
     vi.spyOn(calls, "call").mockImplementation((question, done) => {
-      if (!question.method.startsWith("data")) return call(question, done);
+      if (!/^(data|runs)/.test(question.method)) return call(question, done);
       const number = ++seen.sent;
-      let open = requests.last;
+      let open = question.method === "runs" ? 1 : requests.last;
       seen.open += open;
       seen.mostOpen = Math.max(seen.mostOpen, seen.open);
       call(question, (outcome) => {
@@ -115,14 +115,11 @@ describe("at a node that forwards", () => {
   }
 
   it("a batch declines a write from another epoch, and routing errors are retried", async () => {
-    const { run } = CommandRunner.prototype;
-    function runOutdated(
-      this: CommandRunner,
-      ...[command, epoch, identity]: Parameters<typeof run>
-    ) {
-      return run.call(this, command, epoch - 1, identity);
+    const { serve } = BatchExecutor.prototype;
+    function serveOutdated(this: BatchExecutor, ...[command, replies]: Parameters<typeof serve>) {
+      return serve.call(this, { ...command, epoch: command.epoch - 1 }, replies);
     }
-    const batched = vi.spyOn(CommandRunner.prototype, "run").mockImplementation(runOutdated);
+    const batched = vi.spyOn(BatchExecutor.prototype, "serve").mockImplementation(serveOutdated);
     const served = rejectForwards("STALE_EPOCH", "WRONG_OWNER");
     expect(await other.client().hincrby(remoteKey("outdated"), "n", 1)).toBe(1);
     expect(batched).toHaveNthReturnedWith(1, undefined);
@@ -132,10 +129,8 @@ describe("at a node that forwards", () => {
   it("a batched write without a response is indeterminate if its retries are rejected", async () => {
     const key = remoteKey("unknown");
     watchForwards((forward) => forward === 1);
-    const retried = vi.spyOn(BatchedCommands.prototype, "conclude");
     rejectForwards("STALE_EPOCH", "OVERLOADED");
     await expect(other.client().sadd(key, "x")).rejects.toThrow("may have taken effect");
-    expect(retried).toHaveBeenCalledOnce();
     expect(await owner.client().smembers(key)).toEqual(["x"]);
   });
 
@@ -190,7 +185,7 @@ describe("at a node that forwards", () => {
     const held: Parameters<typeof call>[] = [];
     const requests = countRequests();
     const holding = vi.spyOn(calls, "call").mockImplementation((question, done) => {
-      if (question.method.startsWith("data")) held.push([question, done]);
+      if (/^(data|runs)/.test(question.method)) held.push([question, done]);
       else call(question, done);
     });
     const lines = times(100, (at) => [
@@ -297,14 +292,19 @@ describe("at a node that forwards", () => {
     const { calls } = other.running.node;
     const call = calls.call.bind(calls);
     vi.spyOn(calls, "call").mockImplementation((question, done) => {
-      const isLost = question.method === "data-commands" && random.chance(0.3);
+      const isLost = question.method === "runs" && random.chance(0.3);
       call(question, (outcome) => (isLost ? question.onResend?.("lost") : done(outcome)));
     });
-    const retried = vi.spyOn(BatchedCommands.prototype, "conclude");
+    const sent = vi.spyOn(RunForwarder.prototype, "send");
     const replies: string[] = [];
-    for (const line of lines) replies.push(...(await pipelined(far, [line])));
+    while (replies.length < lines.length) {
+      const end = replies.length + random.pick([1, 1, 1, 12]);
+      replies.push(...(await pipelined(far, lines.slice(replies.length, end))));
+    }
     expect(replies).toEqual(expected);
-    expect(retried.mock.calls.length).toBeGreaterThan(5);
+    const outcomes = sent.mock.calls.flatMap(([run]) => run.commands.map((one) => one.outcome));
+    expect(new Set(outcomes)).toEqual(new Set(["answered", "declined", "unknown"]));
+    expect((sent.mock.contexts[0] as RunForwarder).identities.pending).toBe(0);
   });
 
   it("a command that takes two requests stays in its database when SELECT follows", async () => {

@@ -22,7 +22,7 @@ async function pipelined(redis: Redis, lines: readonly Line[]): Promise<string[]
 
 /** Makes every write join a group, and postpones the end of its iteration until the test ends. */
 function holdGroups() {
-  vi.spyOn(CommandBatch.prototype, "answer").mockReturnValue(false);
+  vi.spyOn(CommandBatch.prototype, "serve").mockReturnValue(false);
   vi.spyOn(JoinedWrites.prototype, "isContended").mockReturnValue(true);
   const postponed: (() => void)[] = [];
   onTestFinished(() => {

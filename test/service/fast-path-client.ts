@@ -15,7 +15,7 @@ export function door() {
     leaseEnd: 1000,
     state,
     clock: { now: () => node.now },
-    map: () => ({ mapVersion: 5, slotTable: new Uint16Array(16_384) }),
+    map: () => ({ mapVersion: 5, shards: [], slotTable: new Uint16Array(16_384) }),
     leased: (now: number, forMs: number) => (now + forMs < node.leaseEnd ? shards : undefined),
   };
   const meter = new RequestMeter(() => true);

@@ -1,8 +1,14 @@
 // Scenarios for Redis commands that a node forwards in a batch (PROTOCOL §16).
 
+import { encodeCommands } from "../../../src/api/http/command-request.js";
+import { BatchExecutor } from "../../../src/api/resp/batch/batch-executor.js";
+import { viewOf } from "../../../src/base/byte-ranges.js";
 import { utf8 } from "../../../src/base/bytes.js";
+import { Random } from "../../../src/base/random.js";
 import type { RequestIdentity } from "../../../src/model/data-request.js";
+import type { Shard } from "../../../src/model/shard-map.js";
 import { slotOf } from "../../../src/model/slot.js";
+import { RemoteCommand } from "../../../src/service/batch/run-frames.js";
 import { repliesText } from "../../world/sim/redis-requests.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
@@ -22,6 +28,13 @@ function run(stage: Stage, node: SimNode, command: string, identity?: RequestIde
   return executed.reply.kind === "step" ? repliesText(executed.reply.result) : "";
 }
 
+/** These scenarios have no Redis listener, which would do this. */
+function serveRuns(stage: Stage, node: SimNode): void {
+  const { services, clock } = stage.running(node);
+  const batch = services.fastPathFor("redis");
+  services.forwarder.executor = new BatchExecutor(batch, new Random(1), () => clock.wall());
+}
+
 /** Forwards a write that gets no response, and returns the identity for its retry. */
 function forwardInVain(
   stage: Stage,
@@ -30,20 +43,23 @@ function forwardInVain(
   held?: Rule,
 ): RequestIdentity | undefined {
   const { process, services } = stage.running(node);
-  const words = command.split(" ").map((word) => utf8(word));
+  const { forwarder } = services;
+  const args = command.split(" ");
+  const slot = slotOf(utf8(args[1] ?? ""));
   const outcomes: (RequestIdentity | undefined)[] = [];
-  const unexpected = (): void => stage.assume(false, `${command} gets no response`);
-  const attempt = {
-    ...({ namespace, version: 2, kind: "step", words, isRead: false, isCounted: true } as const),
-    slot: slotOf(words[1] ?? utf8("")),
-    answered: unexpected,
-    failed: unexpected,
-    declined: () => outcomes.push(undefined),
-    unknown: (identity: RequestIdentity) => outcomes.push(identity),
+  const ended = (): void => {
+    const { clientId, ackedUpTo } = forwarder.identities;
+    const { outcome, requestSeq } = remote;
+    stage.assume(outcome === "unknown" || outcome === "declined", `${command} gets no response`);
+    outcomes.push(outcome === "unknown" ? { clientId, requestSeq, ackedUpTo } : undefined);
   };
-  process.run("client", () => {
-    stage.assume(services.batched.start(attempt, true), `${command} is forwarded`);
-  });
+  const [input, commands] = [viewOf(encodeCommands([args])), [] as RemoteCommand[]];
+  const sent = { namespace, version: 2 as const, input, commands, awaited: 0, ended };
+  const shard = forwarder.targetOf(slot);
+  stage.assume(shard !== undefined, `${command} is forwarded`);
+  const remote = new RemoteCommand(sent, shard as Shard, slot);
+  commands.push(Object.assign(remote, { isRead: false, end: input.byteLength }));
+  process.run("client", () => forwarder.send(sent));
   if (held !== undefined) {
     // Its connection breaks, but the call is still in the primary's socket buffer.
     stage.until("the call", () => held.held.length > 0);
@@ -61,6 +77,7 @@ const unanswered: Directed = {
     const [key] = pairIn(stage, shard);
     const [proxy = primary] = stage.others(primary);
     settle(stage);
+    serveRuns(stage, primary);
     stage.drop({ from: primary, to: proxy, kind: "answer" });
     const commands = [`PEXPIRE ${key} 90000`, `DECRBY ${key} 7`, `PEXPIRE ${key} 90000 NX`];
     const identities = commands.map((command) => forwardInVain(stage, proxy, command));
@@ -83,6 +100,7 @@ const late: Directed = {
     const [key] = pairIn(stage, shard);
     const [proxy = primary] = stage.others(primary);
     settle(stage);
+    serveRuns(stage, primary);
     // A batch only takes a command that extends the TTL.
     run(stage, primary, `SET ${key} 1 PX 60000`);
     const held = stage.hold({ from: proxy, to: primary, kind: "call" });

@@ -14,7 +14,6 @@ import type { CacheEngine } from "../../../src/model/shard-store.js";
 import type { PeerFacts } from "../../../src/ports/peer-transport.js";
 import type { GroupMember } from "../../../src/raft/membership.js";
 import { decodeSnapshot } from "../../../src/raft/record-codec.js";
-import { createBatchProgram } from "../../../src/redis/batch-program.js";
 import { createStepProgram } from "../../../src/redis/executor.js";
 import type { AdminService } from "../../../src/service/admin/admin-service.js";
 import type { ClusterAdmin } from "../../../src/service/admin/cluster-admin.js";
@@ -245,8 +244,7 @@ export class SimNode {
       const driver = this.#startDriver(process, { ...own, ...this.#effort(served) }, machine.disk);
       if (driver === undefined) return;
       if (this.#options.isWatched) driver.onTick(() => "again");
-      const batchProgram = createBatchProgram(clock, new Random(own.seed + 2));
-      const services = createNodeServices(driver, { pid: this.#boots, batchProgram });
+      const services = createNodeServices(driver, { pid: this.#boots });
       const { admin, resharding, cluster } = services.backend;
       const forClients = {
         cache: services.cacheFor("session"),

@@ -82,12 +82,12 @@ function listenerOf(
   { driver, services, clock }: RunningNode,
   perClient: number | undefined,
 ): RedisListener {
-  const { data, slots, batched, backend, cacheFor, fastPathFor } = services;
+  const { data, slots, forwarder, backend, cacheFor, fastPathFor } = services;
   return new RedisListener({
     ...data,
     node: driver,
     slots,
-    batched,
+    forwarder,
     clock,
     cache: cacheFor("redis"),
     plain: fastPathFor("redis"),

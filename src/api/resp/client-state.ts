@@ -1,5 +1,6 @@
 // What a Redis client's commands have set up on its connection. client.ts describes the fields.
 
+import type { Slot } from "../../model/ids.js";
 import type { RespVersion } from "../../resp/reply-writer.js";
 import { ReadYourWrites } from "../../service/read-your-writes.js";
 import type { RequestQueue } from "../../service/request-context.js";
@@ -24,6 +25,11 @@ export class ClientState {
   wantsReplies: Client["wantsReplies"] = "yes";
   followedBytes = 0;
   #followed: Followed | undefined;
+
+  noteWrite(namespace: string, slot: Slot, shard: number, sequence: number, map: number): void {
+    this.past.note(slot, sequence);
+    this.written.note(namespace, shard, sequence, map);
+  }
 
   get followed(): Followed {
     this.#followed ??= nothingFollowed();

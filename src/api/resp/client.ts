@@ -2,6 +2,7 @@
 // services that they share, and their table format.
 
 import type { Action } from "../../model/access.js";
+import type { Slot } from "../../model/ids.js";
 import type { ReadMode } from "../../model/namespace-config.js";
 import { type Described, helpOf, type ItemCommand, isHelp } from "../../redis/commands/command.js";
 import type { Watched } from "../../redis/steps.js";
@@ -74,6 +75,8 @@ export type Client = Subscriber & {
   readonly services: Services;
   /** Whether it copies the items of an old Redis; see {@link Visitor.isImporter}. */
   readonly isImporter: boolean;
+  /** Whether its commands must take effect in their order. */
+  readonly isOrdered: boolean;
   name: string;
   readonly library: { name: string; version: string };
   version: RespVersion;
@@ -105,6 +108,8 @@ export type Client = Subscriber & {
   slotsGeneration: number;
   /** The last command, for CLIENT LIST. */
   lastCommand: string;
+  /** Records a completed write, for WAIT and read-your-writes. @param map its version */
+  noteWrite(namespace: string, slot: Slot, shard: number, sequence: number, map: number): void;
   /** Signs in. Returns the error, if any. */
   signIn(user: string | undefined, token: string): ErrorReply | undefined;
   /** Leaves it only the rights that it had before it signed in. */

@@ -1,9 +1,11 @@
-// Takes one connection's data commands from admission to their replies:
+// Takes one connection's data commands from admission to their replies. Most are served together
+// as a batch (batch/command-batch.ts), and only wait here as a run if some are at other primaries.
+// The others, and those that a run has failed to serve, go one by one:
 //
 //   1. split    a command on several slots becomes one part for each (spread.ts)
 //   2. order    a command waits while its slot is busy (slot-queues.ts)
 //   3. group    neighbours on a slot share a step (shared-steps.ts, batch/joined-writes.ts)
-//   4. execute  in a batch, as a native request or as a step, on whichever node has the slot
+//   4. execute  as a batch of one, a native request or a step, on whichever node has the slot
 //   5. complete the reply takes its place in the connection's output
 //
 // Hot path: bench:mix.
@@ -16,10 +18,13 @@ import type { Args } from "../../redis/types/args.js";
 import { crossSlot, upper } from "../../redis/types/args.js";
 import type { Reply } from "../../resp/reply.js";
 import { errorReply } from "../../resp/reply.js";
+import type { RunForwarder } from "../../service/batch/run-forwarder.js";
 import { failureReply } from "./admission.js";
-import { type Attempts, mayAttempt } from "./batch/attempts.js";
+import type { CommandBatch } from "./batch/command-batch.js";
 import type { JoinedStep, JoinedWrites, Member } from "./batch/joined-writes.js";
+import type { PendingRun } from "./batch/pending-run.js";
 import type { Client, Command } from "./client.js";
+import type { Call } from "./command-stats.js";
 import { isScript } from "./commands/scripting.js";
 import { mayMove, moveAcrossSlots } from "./cross-slot-moves.js";
 import type { StepAnswer } from "./data.js";
@@ -33,11 +38,10 @@ import { runShares, type Share, sharesOf } from "./spread.js";
 
 /** What the pipeline needs from its connection. */
 export type Replies = {
-  /** Whether its commands must take effect in their order. */
-  readonly isOrdered: boolean;
   readonly logger: Logger;
   /** Reserves a place for the reply to the current request. */
-  readonly open: () => Due;
+  readonly open: (bytes?: number) => Due;
+  readonly openBefore: (due: Due, call: Call | undefined) => Due;
   /** @param due undefined = it is the current request */
   readonly complete: (due: Due | undefined, reply: Reply) => void;
   /** Whether a command may start whose reply may be large. */
@@ -52,13 +56,19 @@ export type Replies = {
 };
 
 /** What the connections of a node share. */
-export type PipelineParts = { readonly attempts: Attempts; readonly joins: JoinedWrites };
+export type PipelineParts = {
+  readonly batch: CommandBatch;
+  readonly forwarder: RunForwarder;
+  readonly joins: JoinedWrites;
+};
 
 /** A longer command gains little from sharing a step with other clients, and would delay them. */
 const joinedArgsMax = 32;
 const dropped = errorReply("ERR the connection was closed");
 
 export class CommandPipeline {
+  /** Commands that are in forwarded runs. */
+  forwarded = 0;
   readonly #client: Client;
   readonly #parts: PipelineParts;
   readonly #replies: Replies;
@@ -79,7 +89,9 @@ export class CommandPipeline {
     this.#replies = replies;
     this.#queues = new SlotQueues({
       start: (queue) => this.#startQueued(queue),
-      mayStart: ({ due }) => due === undefined || replies.isAborted() || replies.hasRoomFor(due),
+      // A write that may have run must be concluded even if its client does not read.
+      mayStart: ({ due, repeats = 0 }) =>
+        due === undefined || repeats > 0 || replies.isAborted() || replies.hasRoomFor(due),
       wake: replies.wake,
       fail: this.#abandon,
     });
@@ -87,12 +99,56 @@ export class CommandPipeline {
 
   /** Whether any command may still be evaluated. */
   get isBusy(): boolean {
-    return !this.#queues.isEmpty || this.#reserved.size > 0;
+    return this.forwarded > 0 || !this.#queues.isEmpty || this.#reserved.size > 0;
+  }
+
+  /** Whether local writes wait for more of their kind. */
+  get isJoining(): boolean {
+    return this.#joined !== undefined;
+  }
+
+  /** Whether a command on this slot would overtake an earlier one. */
+  blocks(slot: Slot): boolean {
+    return this.#queues.isBusy(slot) || this.#mustWait(slot);
+  }
+
+  /** Gives a run its place among the replies, and sends its remote commands. */
+  forward(run: PendingRun): void {
+    const due = this.#replies.open(run.bytes);
+    if (run.commands.length === 0) {
+      this.#endRun(run, due, 0);
+      return;
+    }
+    this.forwarded += run.commands.length;
+    this.#queues.holdAll(run.commands);
+    run.ended = (ms) => this.#endRun(run, due, ms);
+    this.#parts.forwarder.send(run);
+  }
+
+  #endRun(run: PendingRun, last: Due, ms: number): void {
+    const { openBefore, complete } = this.#replies;
+    const repeated: SlotCommand[] = [];
+    const rest = run.finish(ms, {
+      complete,
+      open: (call) => openBefore(last, call),
+      repeat: ({ request, slot, outcome, requestSeq }, args, due, resolve) => {
+        const command = request.candidate.command as ItemCommand;
+        const one = slotCommand(command, args, slot, false, resolve !== undefined);
+        one.due = due;
+        one.resolve = resolve;
+        one.repeats = outcome === "unknown" ? requestSeq : 0;
+        repeated.push(one);
+      },
+    });
+    this.forwarded -= run.commands.length;
+    this.#queues.releaseAll(run.commands, repeated);
+    // The connection then flushes the queues.
+    complete(last, rest);
   }
 
   /** Whether a command that this node serves itself has to wait for earlier data commands. */
   holdsUp(command: Command, args: Args): boolean {
-    if (!this.#replies.isOrdered) return false;
+    if (!this.#client.isOrdered) return false;
     // Subscribers react by reading, perhaps from a replica or after a failover.
     // ⚑ publish-follows-writes
     if (this.#unacknowledged > 0 && followsWrites(command, this.#client)) return true;
@@ -151,12 +207,12 @@ export class CommandPipeline {
 
   /** Whether later commands in the input could share a round trip with this one. */
   #mayGetCompany(slot: Slot): boolean {
-    const { isOrdered, hasMore } = this.#replies;
-    return isOrdered && this.#client.kind === "proxy" && hasMore() && !this.#isLocal(slot);
+    const { isOrdered, kind } = this.#client;
+    return isOrdered && kind === "proxy" && this.#replies.hasMore() && !this.#isLocal(slot);
   }
 
   #hold(slot: Slot, running: Promise<unknown> | undefined): void {
-    if (running !== undefined && this.#replies.isOrdered) this.#queues.hold(slot, running);
+    if (running !== undefined && this.#client.isOrdered) this.#queues.hold(slot, running);
   }
 
   #split(command: ItemCommand, args: Args, shares: readonly Share[]): boolean {
@@ -164,8 +220,8 @@ export class CommandPipeline {
     this.#startJoined();
     if (shares.some(({ slot }) => this.#mustWait(slot))) return false;
     if (mayMove(this.#client, command, this.#facts())) return this.#move(command, args, shares);
-    const { kind, namespace, tracker, services } = this.#client;
-    const { open, complete, isOrdered, logger } = this.#replies;
+    const { kind, namespace, tracker, services, isOrdered } = this.#client;
+    const { open, complete, logger } = this.#replies;
     const isTracked = tracker?.cachesReads;
     const parts: SlotCommand[] = [];
     let due: Due | undefined;
@@ -227,7 +283,7 @@ export class CommandPipeline {
   /** @param key undefined = the command may not share a step with other connections */
   #mayJoin(command: ItemCommand, key: Uint8Array | undefined, slot: Slot, facts: Facts): boolean {
     const client = this.#client;
-    if (!mayJoin(command, facts) || !this.#replies.isOrdered) return false;
+    if (!mayJoin(command, facts) || !this.#client.isOrdered) return false;
     if (this.#queues.isBusy(slot) || this.#mustWait(slot)) return false;
     if (client.tracker !== undefined || client.isImporter) return false;
     if (this.#joined?.slot === slot) return this.#isLocal(slot);
@@ -292,7 +348,7 @@ export class CommandPipeline {
     const wasLocal = this.#isLocal(slot);
     let reply: MaybeAsync<Reply>;
     try {
-      reply = this.#execute(one, facts);
+      reply = this.#execute(one, wasLocal);
     } catch (error) {
       reply = failureReply(error, command.name, this.#replies.logger);
     }
@@ -306,7 +362,7 @@ export class CommandPipeline {
       (error) => this.#complete(one, failureReply(error, command.name, this.#replies.logger)),
     );
     // ⚑ repeatable-holds-slot
-    const isRepeatable = command.writes !== true || isNativeDelete(command, facts);
+    const isRepeatable = command.writes !== true || !!one.repeats || isNativeDelete(command, facts);
     if (isRepeatable || !wasLocal || facts.isUnused || facts.isRelayed) return running;
     if (facts.config.writePolicy !== "cache") return running;
     // It may be waiting for the lease, for eviction or for a long operation.
@@ -325,26 +381,36 @@ export class CommandPipeline {
     if (--this.#unacknowledged === 0) this.#replies.wake();
   };
 
-  #execute(one: SlotCommand, facts: Facts): MaybeAsync<Reply> {
-    const { command, args } = one;
-    const client = this.#client;
-    // Only an ordered connection still has the same database when a command falls back.
-    if (this.#replies.isOrdered && mayAttempt(client, command, facts)) {
-      const keys = keysOf(command, args);
-      if (keys.length === 1 && keys[0] === args[1]) {
-        return this.#parts.attempts.run(client, one, this.#request);
-      }
-    }
-    return this.#request(one);
+  #execute(one: SlotCommand, isLocal: boolean): MaybeAsync<Reply> {
+    const { batch, forwarder } = this.#parts;
+    // A whole command on a local slot has been offered to the batch already.
+    if (one.repeats !== undefined || (isLocal && !one.isPart)) return this.#request(one);
+    if (isLocal) return batch.serveOne(this.#client, one.args) ?? this.#request(one);
+    const run = batch.runOf(this.#client, one.args, one.slot);
+    if (run === undefined) return this.#request(one);
+    forwarder.send(run);
+    return new Promise<number>((resolve) => {
+      run.ended = resolve;
+    }).then((ms) => {
+      const [sent] = run.commands;
+      one.repeats = sent?.outcome === "unknown" ? sent.requestSeq : 0;
+      return run.finishOne(ms) ?? this.#request(one);
+    });
   }
 
   /** Runs a command as a native request if there is one, and otherwise as a step. */
-  readonly #request = ({ command, args, isPart, isTracked }: SlotCommand): MaybeAsync<Reply> => {
+  #request({ command, args, isPart, isTracked, repeats }: SlotCommand): MaybeAsync<Reply> {
     const client = this.#client;
+    const { data } = client.services;
+    if (repeats) {
+      const { clientId, ackedUpTo } = this.#parts.forwarder.identities;
+      return data.run(client, command, args, {
+        repeats: { clientId, requestSeq: repeats, ackedUpTo },
+      });
+    }
     const native = isPart ? undefined : runNative(client, command, args, this.#facts());
-    if (native !== undefined) return native;
-    return client.services.data.run(client, command, args, { isTracked });
-  };
+    return native !== undefined ? native : data.run(client, command, args, { isTracked });
+  }
 
   /** Completes the commands that a shared step has run, and puts the others back in their queue. */
   #completeShared(
@@ -370,7 +436,8 @@ export class CommandPipeline {
     if (done < commands.length) queue?.unshift(...commands.slice(done));
   }
 
-  #complete({ due, resolve }: SlotCommand, reply: Reply): void {
+  #complete({ due, resolve, repeats }: SlotCommand, reply: Reply): void {
+    if (repeats) this.#parts.forwarder.identities.conclude(repeats);
     if (resolve === undefined) this.#replies.complete(due, reply);
     else resolve(reply);
   }
@@ -399,6 +466,7 @@ function slotCommand(
     due: undefined,
     resolve: undefined,
     sharedMax: undefined,
+    repeats: undefined,
   };
 }
 

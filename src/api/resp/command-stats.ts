@@ -73,24 +73,18 @@ export class CommandStats {
     return (this.slowUs >= 0 && this.slowUs < 100) || !this.monitors.isEmpty;
   }
 
-  /** Counts calls of GET and SET without a look at the clock. */
-  countPlain(gets: number, sets: number): void {
-    if (gets > 0) this.#countsOf("get").calls += gets;
-    if (sets > 0) this.#countsOf("set").calls += sets;
-    this.commands += gets + sets;
-  }
-
   /** A call in a batch was answered with an error. */
-  failedPlain(name: string, error: Reply): void {
-    this.#countsOf(name).failed++;
+  failed(name: string, error: Reply): void {
+    this.count(name).failed++;
     this.#noteError(error);
     this.#noteRejection(error, { command: name });
   }
 
-  count(name: string): CommandCounts {
+  count(name: string, calls = 1, eachUs = 0): CommandCounts {
     const counts = this.#countsOf(name);
-    counts.calls++;
-    this.commands++;
+    counts.calls += calls;
+    counts.us += calls * eachUs;
+    this.commands += calls;
     return counts;
   }
 

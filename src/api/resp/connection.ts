@@ -17,8 +17,6 @@ import type { AccessGuard, Caller } from "../admission/guard.js";
 import type { RateLimiter, RateLimiters } from "../admission/rate-limiter.js";
 import type { TurnShare } from "../admission/turn-share.js";
 import { failureReply, notSignedIn, rateLimitError, refusalOf } from "./admission.js";
-import type { CommandBatch } from "./batch/command-batch.js";
-import type { RespFastPath } from "./batch/fast-path.js";
 import { type Client, type Command, isClientCommand, keptBytes, type Services } from "./client.js";
 import type { ClientMemory, Holder } from "./client-memory.js";
 import { ClientState } from "./client-state.js";
@@ -48,8 +46,6 @@ export type ConnectionOptions = {
 
 /** The parts that all clients of a node share. */
 export type SharedParts = PipelineParts & {
-  readonly quick: RespFastPath;
-  readonly batch: CommandBatch;
   readonly guard: AccessGuard;
   readonly bounds: RateLimiters;
   readonly index: CommandIndex<Command>;
@@ -90,14 +86,14 @@ export class Connection extends ClientState implements Client, Holder {
   heldBytes = 0;
   readonly isBrief: boolean;
   readonly isImporter: boolean;
-  readonly #isOrdered: boolean;
+  readonly isOrdered: boolean;
   readonly #isVisitor: boolean;
   readonly #options: SharedParts;
   readonly #socket: Wire;
   #bound: RateLimiter | undefined;
   readonly #parser = new RequestParser();
   readonly #due = new RepliesDue(() => this.#wake());
-  /** Made for the first command on items that has no quick answer. */
+  /** Made for the first data command whose reply has to wait. */
   #pipeline: CommandPipeline | undefined;
   #scripts: ScriptPipeline | undefined;
   /** The request that is being begun, until it has a reply or a place for one. */
@@ -145,7 +141,7 @@ export class Connection extends ClientState implements Client, Holder {
     this.database = visitor?.database ?? 0;
     this.namespace = visitor?.namespace ?? services.databases.namespaceOf(0) ?? "";
     this.isImporter = visitor?.isImporter ?? false;
-    this.#isOrdered = visitor?.isUnordered !== true;
+    this.isOrdered = visitor?.isUnordered !== true;
     this.#isVisitor = visitor !== undefined;
     this.isBrief = visitor?.isBrief ?? false;
     this.caller = visitor?.caller ?? callerOn(socket, guard);
@@ -211,7 +207,7 @@ export class Connection extends ClientState implements Client, Holder {
     if (this.#isEnding) return;
     // An importer caches no reply, and each of its PONGs must follow all earlier changes.
     const before = this.#answering ?? (this.isImporter ? this.#due.firstPending() : undefined);
-    if (before !== undefined) this.#due.insert(message, before);
+    if (before !== undefined) this.#due.complete(this.#due.openBefore(before), message);
     else if (kind === "invalidation") this.#due.pushInvalidation(message, this.version);
     else this.#due.push(message, this.version);
     // The change may be that of a later command, and so concern the replies in between.
@@ -349,7 +345,7 @@ export class Connection extends ClientState implements Client, Holder {
   #runAll(): boolean {
     const { writer, share } = this.#options;
     while (this.#mayGoOn()) {
-      if (!this.#isHeld && this.#answerQuickly()) {
+      if (!this.#isHeld && this.#runBatch()) {
         if (this.#parser.isEmpty && this.#late.length === 0) return true;
         if (writer.length > pieceBytes) this.#send();
         if (share.isSpent) this.#rest();
@@ -389,24 +385,22 @@ export class Connection extends ClientState implements Client, Holder {
   #mayGoOn(): boolean {
     if (this.#isEnding || this.#isFull || this.#isBlocked || this.#isResting) return false;
     if (this.#due.bytes + this.#fresh > owedBytesMax) return false;
-    const { length, bytes } = this.#due;
+    const { bytes } = this.#due;
+    const length = this.#due.length + (this.#pipeline?.forwarded ?? 0);
     if (length < throttledMax.requests && bytes < throttledMax.bytes) return true;
     return length < limits.sessionOperationsMax && !this.services.data.options.isThrottled();
   }
 
-  /** Answers the next requests as a batch. False = the first one needs the general path. */
-  #answerQuickly(): boolean {
-    const { quick, batch } = this.#options;
-    const { caller } = this;
-    const parser = this.#parser;
-    if (!parser.isBetween) return false;
-    if (caller === undefined || this.#due.length > 0 || this.isImporter) return false;
-    if (this.transaction !== undefined || this.tracker !== undefined) return false;
+  /** Takes the next requests as a batch. False = the first one has to run alone. */
+  #runBatch(): boolean {
+    if (!this.#parser.isBetween || this.transaction !== undefined) return false;
     if (this.#isSkipped || this.wantsReplies !== "yes") return false;
     if ((this.version === 2 && this.isSubscriber) || this.services.stats.timesAll) return false;
-    const isPrefixed = this.services.data.options.facts.of(this.namespace).tag !== undefined;
-    if (isPrefixed || !quick.finds(parser)) return batch.answer(parser, this, this.#bound);
-    return quick.answer(parser, this, caller, this.#bound);
+    const earlier = this.#due.length > 0 || this.#pipeline?.isBusy ? this.#commands() : undefined;
+    if (earlier?.isJoining || this.#scripts?.inFlight) return false;
+    const served = this.#options.batch.serve(this.#parser, this, this.#bound, earlier);
+    if (typeof served !== "boolean") this.#commands().forward(served);
+    return served !== false;
   }
 
   /** Begins the parser's present request. False = an earlier one has to end first. */
@@ -453,7 +447,7 @@ export class Connection extends ClientState implements Client, Holder {
     const begun = isClients
       ? this.#serve(command, words)
       : command.waitMs === undefined
-        ? this.#run(command, words)
+        ? this.#commands().run(command, words)
         : this.#runWaiting(command, words);
     if (begun) this.#endCall(undefined);
     const usesCaching = begun && command.name !== "client" && this.transaction === undefined;
@@ -483,7 +477,7 @@ export class Connection extends ClientState implements Client, Holder {
   #serve(command: Extract<Command, { serve: unknown }>, words: Args): boolean {
     this.#pipeline?.flushAll();
     if (this.#pipeline?.holdsUp(command, words)) return false;
-    const isQueued = this.#isOrdered && mayQueue(this, command, words);
+    const isQueued = this.isOrdered && mayQueue(this, command, words);
     if (isQueued) this.#scripts ??= new ScriptPipeline(() => this.#isFull);
     const scripts = isQueued ? this.#scripts : undefined;
     let reply: Reply | undefined | Promise<Reply>;
@@ -512,7 +506,7 @@ export class Connection extends ClientState implements Client, Holder {
       this.#await(reply, () => undefined);
       return true;
     }
-    this.#isBlocked = this.#isOrdered;
+    this.#isBlocked = this.isOrdered;
     this.#await(reply, () => {
       this.#isBlocked = false;
       this.#kept = keptBytes(this);
@@ -520,12 +514,11 @@ export class Connection extends ClientState implements Client, Holder {
     return true;
   }
 
-  /** Runs a command on items. False = earlier requests of its slots have to end first. */
-  #run(command: ItemCommand, words: Args): boolean {
+  #commands(): CommandPipeline {
     this.#pipeline ??= new CommandPipeline(this, this.#options, {
-      isOrdered: this.#isOrdered,
       logger: this.#options.logger,
-      open: () => this.#open(),
+      open: (bytes) => this.#open(bytes),
+      openBefore: (due, call) => this.#due.openBefore(due, call),
       complete: (due, reply) => this.#complete(due, reply),
       // The oldest one always has room, since all later replies wait for it.
       hasRoomFor: (due) =>
@@ -535,7 +528,7 @@ export class Connection extends ClientState implements Client, Holder {
       wake: () => this.#wake(),
       hasMore: () => !this.#parser.isEmpty,
     });
-    return this.#pipeline.run(command, words);
+    return this.#pipeline;
   }
 
   /** Runs a command that may wait. False = earlier requests have to end first. */
@@ -549,7 +542,7 @@ export class Connection extends ClientState implements Client, Holder {
       this.#answer(failureReply(error, this.lastCommand, this.#options.logger));
       return true;
     }
-    if (ms === undefined) return this.#run(command, words);
+    if (ms === undefined) return this.#commands().run(command, words);
     if (this.#isClosed) {
       // Nobody would receive what it takes.
       this.end();
@@ -599,8 +592,8 @@ export class Connection extends ClientState implements Client, Holder {
     this.#answering = undefined;
   }
 
-  #open(): Due {
-    const due = this.#due.open(this.#parser.requestBytes, this.#isUnwanted(), this.version);
+  #open(bytes: number = this.#parser.requestBytes): Due {
+    const due = this.#due.open(bytes, this.#isUnwanted(), this.version);
     due.call = this.#call;
     this.#call = undefined;
     return due;

@@ -64,8 +64,8 @@ export type DataClient = {
   received?(bytes: number): void;
   /** What it has written and read; undefined = it reads at primaries only. */
   readonly past?: ReadYourWrites;
-  /** Hears of its writes, for WAIT. */
-  readonly written?: { noteFence(namespace: string, fence: ReplyFence): void };
+  /** Records a completed write, for WAIT and read-your-writes. @param map its version */
+  noteWrite?(namespace: string, slot: Slot, shard: number, sequence: number, map: number): void;
   /** The mode of its reads outside transactions and scripts; absent = as the namespace says. */
   readonly readMode?: ReadMode | undefined;
   /** Whether it said that it wants to read copies: READONLY. */
@@ -113,13 +113,13 @@ export type StepTurn = {
   readonly caller: Caller;
 };
 
-type RunOptions = { readonly turn?: StepTurn | undefined; readonly isTracked?: boolean };
+type RunOptions = Pick<StepHow, "turn" | "repeats"> & { readonly isTracked?: boolean };
 
 export type StepHow = {
   /** Absent = it does not wait. */
   readonly turn?: StepTurn | undefined;
   /** The identity of an earlier attempt, which may have taken effect. */
-  readonly repeats?: RequestIdentity;
+  readonly repeats?: RequestIdentity | undefined;
   readonly work: StepCall["work"];
   readonly isRead: boolean;
   readonly watched?: readonly Watched[];
@@ -143,6 +143,7 @@ export type StepAnswer =
 /** A step in flight. The client may select another database or stop tracking meanwhile. */
 type SentStep = Pick<DataClient, "namespace" | "tracker"> & {
   readonly client: DataClient;
+  readonly slot: Slot;
   readonly how: StepHow;
   readonly call: LocalCall;
   /** Whether the result lists the keys, for a client with a cache of its own. */
@@ -194,7 +195,7 @@ export class Data {
     client: DataClient,
     command: ItemCommand,
     words: Args,
-    { turn, isTracked = cachesReads(client) }: RunOptions = {},
+    { turn, repeats, isTracked = cachesReads(client) }: RunOptions = {},
   ): MaybeAsync<Reply> {
     const facts = this.options.facts.of(client.namespace);
     const keys = keysOf(command, words);
@@ -207,7 +208,7 @@ export class Data {
     const keeps = isRead && isTracked;
     const operations = [command.operation];
     const send = (work: StepCall["work"]): MaybeAsync<StepAnswer> =>
-      this.step(client, key, { work, isRead, keeps, isForCopies, turn, operations });
+      this.step(client, key, { work, isRead, keeps, isForCopies, turn, repeats, operations });
     const isInParts = command.isLong === true && !isRelayed(client, facts);
     if (isInParts && facts.clusterVersion >= partsSince) return readLong(words, send);
     return andThen(send(commandsOf([words])), onlyReply);
@@ -294,7 +295,8 @@ export class Data {
         ? tracking.sends(tracker, namespace, keeps ? readBy(work) : undefined)
         : undefined;
     const sentAt = (how.operations?.length ?? 0) > 1 ? this.options.clock.now() : undefined;
-    const sent = { client, namespace, tracker, how, call, isKept, answered, sentAt };
+    const slot = facts.slotOf(key);
+    const sent = { client, slot, namespace, tracker, how, call, isKept, answered, sentAt };
     const request = requestOf(client, key, how, call);
     const answer =
       how.repeats === undefined
@@ -350,7 +352,7 @@ export class Data {
       const changed = seen.filter((one) => one.version === 0).map((one) => one.key);
       tracker.changed.push({ namespace, keys: isKept ? changed : writtenBy(work) });
     }
-    if (isChanged) client.written?.noteFence(namespace, fence);
+    if (isChanged) client.noteWrite?.(namespace, sent.slot, shard, sequence, fence.mapVersion);
     for (const event of events) this.options.notifications.announce(namespace, event);
     const denied = messages.length > 0 ? this.#publish(client, messages, isRead, defer) : undefined;
     return denied ?? { isAborted, replies: replies.map(encodedReply) };

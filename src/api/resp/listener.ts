@@ -21,7 +21,7 @@ import {
   countedByRole,
   type NamespaceStatistics,
 } from "../../service/admin/namespace-statistics.js";
-import type { BatchedCommands } from "../../service/batch/batched-commands.js";
+import type { RunForwarder } from "../../service/batch/run-forwarder.js";
 import type { ClientCache } from "../../service/client-cache.js";
 import type { FastPath } from "../../service/fast-path.js";
 import type { ImportGate } from "../../service/import/import-gate.js";
@@ -32,10 +32,9 @@ import type { AccessGuard } from "../admission/guard.js";
 import type { RateLimiters } from "../admission/rate-limiter.js";
 import { TurnShare } from "../admission/turn-share.js";
 import { allCommands } from "./all-commands.js";
-import { Attempts } from "./batch/attempts.js";
+import { BatchExecutor } from "./batch/batch-executor.js";
 import { CommandBatch } from "./batch/command-batch.js";
 import { DeferredWrites } from "./batch/deferred-writes.js";
-import { RespFastPath } from "./batch/fast-path.js";
 import { JoinedWrites } from "./batch/joined-writes.js";
 import type { Client, Services } from "./client.js";
 import { ClientMemory } from "./client-memory.js";
@@ -66,7 +65,7 @@ export type RedisListenerOptions = {
   readonly node: NodeDriver;
   readonly cache: ClientCache;
   readonly plain: FastPath;
-  readonly batched: BatchedCommands;
+  readonly forwarder: RunForwarder;
   readonly invalidations: Pick<InvalidationService, "invalidate" | "polls">;
   readonly keys: Pick<KeyScan, "scan">;
   readonly imports: ImportGate;
@@ -110,19 +109,20 @@ export class RedisListener {
   #isClosing = false;
 
   constructor(options: RedisListenerOptions) {
-    const { bounds, plain, guard, logger } = options;
+    const { bounds, plain, guard, logger, forwarder } = options;
     const writer = new ReplyWriter();
     const random = new Random(options.node.options.seed);
     this.#lastId = random.between(1, 4095) * 2 ** 28;
     this.#options = options;
+    const executor = new BatchExecutor(plain, random, () => Date.now());
+    forwarder.executor = executor;
     this.#shared = {
       bounds,
       guard,
       logger,
       writer,
-      quick: new RespFastPath({ plain, guard, writer }),
-      batch: new CommandBatch(plain, writer),
-      attempts: new Attempts(options.batched),
+      forwarder,
+      batch: new CommandBatch(executor, forwarder, writer),
       joins: new JoinedWrites(),
       index: new CommandIndex(allCommands),
       traffic: { bytesIn: 0, bytesOut: 0 },

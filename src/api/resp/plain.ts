@@ -48,7 +48,10 @@ export function runNative(
     const reply = plainReply(answer);
     if (reply === undefined) return data.run(client, command, args);
     if (!isWrite) return reply;
-    if ("fence" in answer) client.written.noteFence(namespace, answer.fence);
+    if ("fence" in answer) {
+      const { shard, sequence, mapVersion } = answer.fence;
+      client.noteWrite(namespace, facts.slotOf(key), shard, sequence, mapVersion);
+    }
     if (tracker?.isNoLoop === false) tracker.changed.push({ namespace, keys: [key] });
     return reply;
   });

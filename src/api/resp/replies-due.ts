@@ -105,11 +105,17 @@ export class RepliesDue {
     this.#wake();
   }
 
-  /** Puts a message before another reply. */
-  insert(reply: Reply, before: Due): void {
-    const due: Due = { ...before, reply: undefined, bytes: 0, isUnwanted: false, call: undefined };
-    this.#all.splice(this.#all.indexOf(before), 0, due);
-    this.complete(due, reply);
+  /** Keeps a place before another reply. */
+  openBefore(before: Due, call?: Call): Due {
+    const due: Due = {
+      reply: undefined,
+      bytes: 0,
+      isUnwanted: false,
+      version: before.version,
+      call,
+    };
+    this.#all.splice(this.#all.lastIndexOf(before), 0, due);
+    return due;
   }
 
   /** Writes all replies up to the first one that is not there yet. */

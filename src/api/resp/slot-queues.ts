@@ -5,6 +5,7 @@
 // are retried independently, so that holds for reads too.
 
 import type { Slot } from "../../model/ids.js";
+import { slotCount } from "../../model/slot.js";
 import type { ItemCommand } from "../../redis/commands/command.js";
 import type { Args } from "../../redis/types/args.js";
 import type { Reply } from "../../resp/reply.js";
@@ -25,6 +26,8 @@ export type SlotCommand = {
   resolve: ((reply: Reply) => void) | undefined;
   /** The most commands of a step that starts with it, after one was rejected or ended early. */
   sharedMax: number | undefined;
+  /** Set once a run has failed to serve it: its number if it may have taken effect, or else 0. */
+  repeats: number | undefined;
 };
 
 export type QueueHost = {
@@ -49,6 +52,8 @@ export class SlotQueues {
   #queues: Map<Slot, SlotCommand[]> | undefined;
   /** Busy slots with nothing in flight. */
   #unstarted: Slot[] = [];
+  /** One bit for each slot with a command in a forwarded run. */
+  #inRuns: Uint8Array | undefined;
 
   constructor(host: QueueHost) {
     this.#host = host;
@@ -59,7 +64,7 @@ export class SlotQueues {
   }
 
   isBusy(slot: Slot): boolean {
-    return this.#queues?.has(slot) === true;
+    return this.#isInRun(slot) || this.#queues?.has(slot) === true;
   }
 
   isFull(slot: Slot): boolean {
@@ -73,7 +78,7 @@ export class SlotQueues {
     if (queue !== undefined) queue.push(one);
     else {
       this.#queues.set(one.slot, [one]);
-      this.#unstarted.push(one.slot);
+      if (!this.#isInRun(one.slot)) this.#unstarted.push(one.slot);
     }
   }
 
@@ -82,6 +87,32 @@ export class SlotQueues {
     this.#queues ??= new Map();
     this.#queues.set(slot, queue);
     request.then(() => this.#advance(slot), this.#host.fail);
+  }
+
+  /** Keeps a run's slots busy, without an object for each. */
+  holdAll(commands: readonly { readonly slot: Slot }[]): void {
+    this.#inRuns ??= new Uint8Array(slotCount / 8);
+    const bits = this.#inRuns;
+    for (const { slot } of commands) bits[slot >> 3] = (bits[slot >> 3] ?? 0) | (1 << (slot & 7));
+  }
+
+  /** @param repeated commands of the run, which precede those that have queued up behind it */
+  releaseAll(commands: readonly { readonly slot: Slot }[], repeated: SlotCommand[]): void {
+    for (const one of repeated.reverse()) {
+      const queue = this.#queues?.get(one.slot);
+      if (queue === undefined) this.add(one);
+      else queue.unshift(one);
+    }
+    const bits = this.#inRuns as Uint8Array;
+    for (const { slot } of commands) {
+      if (!this.#isInRun(slot)) continue;
+      bits[slot >> 3] = (bits[slot >> 3] ?? 0) & ~(1 << (slot & 7));
+      if (this.#queues?.has(slot)) this.#unstarted.push(slot);
+    }
+  }
+
+  #isInRun(slot: Slot): boolean {
+    return this.#inRuns !== undefined && ((this.#inRuns[slot >> 3] ?? 0) & (1 << (slot & 7))) !== 0;
   }
 
   /** Call it when reading pauses, and when the client has read replies. */

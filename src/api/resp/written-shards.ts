@@ -4,7 +4,6 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { utf8 } from "../../base/bytes.js";
 import { CacheError } from "../../model/cache-error.js";
-import type { ReplyFence } from "../../model/data-request.js";
 import type { Sequence } from "../../model/ids.js";
 import { noSequence, ordinalOf } from "../../model/sequence.js";
 import { isReplaced, lastRenumbering, type Shard } from "../../model/shard-map.js";
@@ -40,10 +39,6 @@ export class WrittenShards {
     this.#earlier ??= new Map();
     const earlier = this.#earlier.get(shard) ?? [];
     if (earlier.length <= epochsMax) this.#earlier.set(shard, [...earlier, before as Sequence]);
-  }
-
-  noteFence(namespace: string, { shard, sequence, mapVersion }: ReplyFence): void {
-    this.note(namespace, shard, sequence, mapVersion);
   }
 
   /**

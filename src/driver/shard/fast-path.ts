@@ -2,38 +2,28 @@
 // which epoch. The caller checks the node's lease after its batch. Hot path: bench:mix.
 
 import type { Instant } from "../../base/time.js";
-import type { Listable } from "../../base/work-list.js";
 import type { DataRecord } from "../../model/data-record.js";
-import type { Sequence, ShardId, ShardTime } from "../../model/ids.js";
+import type { ShardId, ShardTime } from "../../model/ids.js";
 import type { PlainItem } from "../../model/plain-item.js";
 import type { Eviction, ReadResult, ShardStore } from "../../model/shard-store.js";
 import type { Replica } from "../../replication/replica.js";
 import type { KeySampler } from "../hot-keys/key-sampler.js";
 import type { KeyUses } from "../hot-keys/key-uses.js";
-import type { CopyDemands } from "./copy-demands.js";
 import type { Waiter, WritePromise } from "./held-replies.js";
 import type { LinkRecords } from "./link-records.js";
-import type { LongSteps } from "./long-steps.js";
 import type { ShardAnswers } from "./shard-answers.js";
-import type { WriteThrottles } from "./write-throttles.js";
+import type { ShardWrites } from "./shard-writes.js";
 
-export type ShardFastPathParts = {
+type ShardFastPathParts = {
   readonly store: ShardStore;
   readonly replica: Replica;
   readonly uses: KeyUses;
   readonly sampler: KeySampler;
   readonly answers: ShardAnswers;
-  readonly demands: CopyDemands;
-  readonly longSteps: LongSteps;
-  readonly throttles: WriteThrottles;
+  readonly writes: ShardWrites;
   readonly links: LinkRecords;
-  /** Says whether the copy's effects will be carried out anyway. */
-  readonly driver: Listable & { readonly hasBlockedClients: boolean };
+  readonly driver: { readonly hasBlockedClients: boolean };
   readonly mayServe: () => boolean;
-  readonly append: (records: readonly DataRecord[], now: Instant) => Sequence;
-  readonly evict: (evictions: readonly Eviction[], now: Instant) => void;
-  /** Does for records that are logged what `append` does afterwards. */
-  readonly appended: (records: readonly DataRecord[], now: Instant) => void;
 };
 
 export type BatchChange = "set" | "touch" | "delete";
@@ -44,7 +34,6 @@ export class ShardFastPath {
   readonly store: ShardStore;
   readonly replica: Replica;
   readonly #sampler: KeySampler;
-  readonly #driver: Listable;
   /** False = nobody waits for a load, or for a key to change. */
   mayBeAwaited = false;
   readonly shard: ShardId;
@@ -58,7 +47,6 @@ export class ShardFastPath {
     this.store = parts.store;
     this.replica = parts.replica;
     this.#sampler = parts.sampler;
-    this.#driver = parts.driver;
     this.shard = parts.store.shard;
     this.uses = parts.uses;
   }
@@ -117,17 +105,13 @@ export class ShardFastPath {
    * @param mayWait whether the caller answers by {@link awaitCopies} if the item is `insync`
    */
   set(item: PlainItem, now: Instant, mayWait: boolean): boolean {
-    const { store, replica } = this;
-    if (this.#parts.throttles.has(this.#driver)) return false;
-    if (this.#parts.longSteps.isRunningOn(store)) return false;
-    item.time = replica.shardTime(now);
-    item.stamp = replica.last();
-    if (this.#parts.links.sendsWrites(item.namespace)) return this.#evaluate(item, now);
-    const evictions = store.decidePlain(item);
-    if (evictions === undefined) return this.#evaluate(item, now);
-    if (item.insync && !(mayWait && this.#mayAwait(item))) return false;
-    this.#log(item, evictions, now);
-    return true;
+    const evictions = this.#decide(item, now);
+    // A native request's record could not store the reply of a forwarded Redis command.
+    if (evictions === undefined) return item.replyCode === 0 && this.#evaluate(item, now);
+    if (!item.insync) return this.#commit(item, item, evictions, 0, now);
+    const minInSync = this.store.configOf(item.namespace)?.config.minInSync ?? 1;
+    if (this.#promise.minInSync !== minInSync) this.#promise = { insync: true, minInSync };
+    return mayWait && this.#commit(item, item, evictions, minInSync, now);
   }
 
   /**
@@ -135,35 +119,20 @@ export class ShardFastPath {
    * a step, and nothing has changed.
    * @param kind undefined = there is no change, but the item's client may retry
    */
-  commit(
+  change(
     kind: BatchChange | undefined,
     item: PlainItem,
     expiresAt: ShardTime,
     now: Instant,
   ): boolean {
-    const { store, replica } = this;
-    const { longSteps, links, driver } = this.#parts;
-    if (longSteps.isRunningOn(store) || links.sendsWrites(item.namespace)) return false;
-    if (this.#parts.throttles.has(driver)) return false;
+    const { store } = this;
+    const { links, driver } = this.#parts;
     // They must be served before the next command runs.
     if (this.mayBeAwaited && driver.hasBlockedClients) return false;
-    if (kind !== "set") return this.#logOther(kind, item, expiresAt, now);
-    item.time = replica.shardTime(now);
-    item.stamp = replica.last();
-    const evictions = store.decidePlain(item);
-    if (evictions === undefined || item.insync) return false;
+    const evictions = kind === "set" ? this.#decide(item, now) : undefined;
     item.expiresAt = expiresAt;
-    this.#log(item, evictions, now);
-    return true;
-  }
-
-  #logOther(
-    kind: "touch" | "delete" | undefined,
-    item: PlainItem,
-    expiresAt: ShardTime,
-    now: Instant,
-  ): boolean {
-    const { store } = this;
+    if (evictions !== undefined) return !item.insync && this.#commit(item, item, evictions, 0, now);
+    if (kind === "set" || links.sendsWrites(item.namespace)) return false;
     const { namespace, key, dedupe } = item;
     const config = store.configOf(namespace)?.config;
     if (config === undefined || config.writeConcern === "insync" || store.hasDirty()) return false;
@@ -172,21 +141,30 @@ export class ShardFastPath {
     let record: DataRecord | undefined;
     if (kind === "touch") record = { kind, namespace, key, expiresAt, dedupe };
     else if (kind === undefined) record = dedupe && { kind: "outcome", dedupe, insync: false };
-    else if (dedupe === undefined && !this.#parts.demands.obstacle(config.minInSync, true)) {
-      record = { kind, namespace, key };
-    }
-    if (record === undefined) return false;
-    item.expiresAt = expiresAt;
-    item.sequence = this.#parts.append([record], now);
-    if (this.#sampler.isNext()) this.uses.plain(item, "write", 0);
-    return true;
+    else if (dedupe === undefined) record = { kind, namespace, key };
+    const minInSync = kind === "delete" ? config.minInSync : 0;
+    return record !== undefined && this.#commit(item, [record], undefined, minInSync, now);
   }
 
-  #log(item: PlainItem, evictions: readonly Eviction[], now: Instant): void {
-    if (evictions.length > 0) this.#parts.evict(evictions, now);
-    this.replica.appendPlain(item, now);
+  /** Makes a set its own record, and returns the evictions for it. undefined = it needs more. */
+  #decide(item: PlainItem, now: Instant): readonly Eviction[] | undefined {
+    item.time = this.replica.shardTime(now);
+    item.stamp = this.replica.last();
+    return this.#parts.links.sendsWrites(item.namespace) ? undefined : this.store.decidePlain(item);
+  }
+
+  #commit(
+    item: PlainItem,
+    change: PlainItem | readonly DataRecord[],
+    evictions: readonly Eviction[] | undefined,
+    minInSync: number,
+    now: Instant,
+  ): boolean {
+    const sequence = this.#parts.writes.commit(change, evictions, minInSync, now);
+    if (typeof sequence !== "number") return false;
+    item.sequence = sequence;
     if (this.#sampler.isNext()) this.uses.plain(item, "write", item.valueEnd - item.valueAt);
-    if (this.mayBeAwaited || !this.#driver.isListed) this.#parts.appended([item], now);
+    return true;
   }
 
   /** Tells the waiter when the copies have the `insync` set that was just logged. */
@@ -194,14 +172,6 @@ export class ShardFastPath {
     // ⚑ plain-ack-needs-copies
     const need = sequence;
     this.#parts.answers.hold({ need, deadline, promise: this.#promise, waiter, ticket });
-  }
-
-  /** Also notes what {@link awaitCopies} is to promise. */
-  #mayAwait({ namespace }: PlainItem): boolean {
-    const { demands, answers } = this.#parts;
-    const minInSync = this.store.configOf(namespace)?.config.minInSync ?? 1;
-    if (this.#promise.minInSync !== minInSync) this.#promise = { insync: true, minInSync };
-    return demands.obstacle(minInSync, true) === undefined && !answers.full;
   }
 
   /** Logs a set whose record has rare fields, unless its answer must wait. */
@@ -213,10 +183,7 @@ export class ShardFastPath {
     const request = item.request(namespace.name);
     const evaluation = store.evaluate(request, { now: item.time, last: item.stamp });
     if (evaluation.kind !== "apply" || evaluation.insync) return false;
-    this.uses.write(request);
-    this.#parts.evict(evaluation.elsewhere ?? [], now);
-    item.sequence = this.#parts.append(evaluation.records, now);
     item.insync = false;
-    return true;
+    return this.#commit(item, evaluation.records, evaluation.elsewhere, 0, now);
   }
 }

@@ -44,7 +44,7 @@ import type { ShardJournal } from "../journal/shard-journal.js";
 import { ConfigLog, type LatestNews } from "./config-records.js";
 import { CopyDemands } from "./copy-demands.js";
 import { DurableGate } from "./durable-gate.js";
-import { ShardFastPath, type ShardFastPathParts } from "./fast-path.js";
+import { ShardFastPath } from "./fast-path.js";
 import { type Cause, LinkRecords } from "./link-records.js";
 import { leaseEndOf, nearTerms } from "./near-terms.js";
 import { outageRecords, staleReport } from "./outage.js";
@@ -126,7 +126,8 @@ export class ShardDriver {
     const { store, replica } = this;
     const { shard, settings, origins, loadEnds, loadWaiters: waiters, hotKeys } = options;
     const mayServe = (): boolean => this.mayServe();
-    const append: ShardFastPathParts["append"] = (records, now) => this.#append(records, now);
+    const append = (records: readonly DataRecord[], now: Instant): Sequence =>
+      this.#append(records, now);
     // Never spread it first: V8 would give each shard's options a hidden class of their own.
     const shared = { store, replica, mayServe, append };
     this.uses = new KeyUses(hotKeys, store);
@@ -157,14 +158,11 @@ export class ShardDriver {
       uses: this.uses,
       sampler: hotKeys.sampler,
       answers: this.#answers,
-      demands: this.#demands,
+      writes: this.#writes,
       driver: this,
       links: this.#links,
-      throttles: options.throttles,
-      longSteps: options.longSteps,
-      evict: (evictions, now) => this.#evict(evictions, now),
-      appended: (records, now) => this.#appended(records, now),
-      ...shared,
+      store,
+      replica,
       mayServe: () => this.mayServe() && this.#gate.isOpen(this.#record),
     });
   }
@@ -184,6 +182,7 @@ export class ShardDriver {
       waits: this.#waits,
       dirty: () => options.dirty(this),
       append: (records, now, cause) => this.#append(records, now, cause),
+      appended: (records, now) => this.#appended(records, now),
       evict: (evictions, now) => this.#evict(evictions, now),
       replyContext: (now, sequence) => this.#replyContext(now, sequence),
     });

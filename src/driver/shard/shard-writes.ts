@@ -12,6 +12,7 @@ import {
 } from "../../model/data-request.js";
 import type { Sequence } from "../../model/ids.js";
 import { isExceedsSlice } from "../../model/long-steps/signals.js";
+import { PlainItem } from "../../model/plain-item.js";
 import type { Evaluation, Eviction, MutationRequest, ShardStore } from "../../model/shard-store.js";
 import type { Replica } from "../../replication/replica.js";
 import type { KeyUses } from "../hot-keys/key-uses.js";
@@ -33,6 +34,8 @@ type Driver = Parameters<LongSteps["add"]>[0] &
     readonly store: ShardStore;
     readonly replica: Replica;
     readonly uses: KeyUses;
+    readonly isListed: boolean;
+    readonly row: { readonly mayBeAwaited: boolean };
     mayServe(): boolean;
     execute(request: DataRequest, call: ShardCall): boolean;
   };
@@ -53,9 +56,14 @@ type ShardWritesParts = {
   /** Reports that there are effects to carry out. */
   readonly dirty: () => void;
   readonly append: (records: readonly DataRecord[], now: Instant, cause?: Cause) => Sequence;
+  /** Does for records that are logged what `append` does afterwards. */
+  readonly appended: (records: readonly DataRecord[], now: Instant) => void;
   readonly evict: (evictions: readonly Eviction[], now: Instant) => void;
   readonly replyContext: (now: Instant, sequence: Sequence) => ReplyContext;
 };
+
+/** A request that can wait. `insync` = its caller waits for the backups anyway. */
+type Source = Cause & { readonly call: ShardCall; readonly insync: boolean };
 
 type Rejected = Extract<Evaluation, { kind: "refuse" }>;
 type Accepted = Exclude<Evaluation, Rejected>;
@@ -73,15 +81,11 @@ export class ShardWrites {
   run(request: MutationRequest, call: ShardCall): boolean {
     const { driver, node, waits, dirty } = this.#parts;
     const { replica, store, uses } = driver;
-    const { longSteps, retained } = node;
+    const { retained } = node;
     uses.write(request);
     const now = replica.shardTime(call.now);
     // The store checks for a repetition before anything else, even before the namespace.
     const evaluation = store.evaluate(request, { now, last: replica.last(), retained });
-    // ⚑ long-step-locks-keys
-    const isBlocked =
-      evaluation.kind === "apply" && longSteps.blocks(driver, request, evaluation.records, call);
-    if (isBlocked) return true;
     if (evaluation.kind === "refuse") return this.#reject(request, evaluation, call);
     if (request.kind === "step" && evaluation.kind === "answer") {
       uses.furtherReads(request.namespace, evaluation.keysRead);
@@ -92,7 +96,7 @@ export class ShardWrites {
         return true;
       }
     }
-    return this.#commit(request, evaluation, call);
+    return this.#accept(request, evaluation, call);
   }
 
   #reject(request: MutationRequest, evaluation: Rejected, call: ShardCall): boolean {
@@ -113,23 +117,62 @@ export class ShardWrites {
     return refuse(call, error);
   }
 
-  #commit(request: MutationRequest, evaluation: Accepted, call: ShardCall): boolean {
-    const { driver, node, demands, answers, replyContext } = this.#parts;
+  /**
+   * The only place where a client's write enters the log. Returns its last sequence, or why it is
+   * rejected. undefined = it has to wait: with a `source` it is evaluated again later.
+   * @param minInSync the replicas that must acknowledge it; 0 = it is asynchronous
+   * @param source absent in a batch, whose requests cannot wait
+   */
+  commit(
+    change: PlainItem | readonly DataRecord[],
+    evictions: readonly Eviction[] | undefined,
+    minInSync: number,
+    now: Instant,
+    source?: Source,
+  ): Sequence | CacheError | undefined {
+    const { driver, node } = this.#parts;
+    const { longSteps, throttles } = node;
+    // ⚑ long-step-locks-keys
+    const isLocked =
+      source === undefined || change instanceof PlainItem
+        ? longSteps.isRunningOn(driver.store)
+        : longSteps.blocks(driver, source.request, change, source.call);
+    if (isLocked) return undefined;
+    const obstacle = source !== undefined || minInSync > 0 ? this.#obstacle(minInSync) : undefined;
+    if (obstacle !== undefined) return obstacle;
+    if (throttles.has(driver)) {
+      if (!source || throttles.holds(driver, source.request, source.call, source.insync))
+        return undefined;
+    }
+    if (evictions !== undefined && evictions.length > 0) this.#parts.evict(evictions, now);
+    if (!(change instanceof PlainItem)) return this.#parts.append(change, now, source);
+    driver.replica.appendPlain(change, now);
+    if (driver.row.mayBeAwaited || !driver.isListed) this.#parts.appended([change], now);
+    return change.sequence;
+  }
+
+  #obstacle(minInSync: number): CacheError | undefined {
+    const { demands, answers } = this.#parts;
+    return demands.obstacle(minInSync, minInSync > 0) ?? (answers.full ? overloaded() : undefined);
+  }
+
+  #accept(request: MutationRequest, evaluation: Accepted, call: ShardCall): boolean {
+    const { driver, demands, answers, replyContext } = this.#parts;
     const { replica } = driver;
     const insync = evaluation.insync && !waitsForPrimaryOnly(request);
     const mutation = !isRead(request) && !isEmptyStep(evaluation);
     const isStrict = insync && mutation && evaluation.acceptsFewReplicas !== true;
-    const minInSync = isStrict ? demands.copiesFor(request) : 1;
-    const obstacle =
-      demands.obstacle(minInSync, isStrict) ?? (answers.full ? overloaded() : undefined);
-    if (obstacle !== undefined) {
+    const minInSync = isStrict ? demands.copiesFor(request) : 0;
+    const sequence =
+      evaluation.kind === "apply"
+        ? this.#apply(request, evaluation, call, minInSync)
+        : (this.#obstacle(minInSync) ?? evaluation.reveals);
+    if (sequence === undefined) return true;
+    if (typeof sequence !== "number") {
       // Never tell a retry that the write did not happen: the first attempt may have succeeded.
       const repeated = evaluation.kind === "answer" && evaluation.status === "REPEATED";
-      return refuse(call, repeated ? indeterminate(obstacle.message) : obstacle);
+      return refuse(call, repeated ? indeterminate(sequence.message) : sequence);
     }
-    if (evaluation.kind === "apply" && node.throttles.holds(driver, request, call, insync))
-      return true;
-    const sequence = this.#log(request, evaluation, call);
     // ⚑ ack-needs-copies
     const need = insync ? sequence : readBy(evaluation);
     const reply = (): DataReply => replyTo(request, evaluation, replyContext(call.now, sequence));
@@ -147,17 +190,20 @@ export class ShardWrites {
     return true;
   }
 
-  /** Logs and applies an evaluation. Returns the sequence that its reply reveals. */
-  #log(request: MutationRequest, evaluation: Accepted, { now, deadline }: ShardCall): Sequence {
-    if (evaluation.kind !== "apply") return evaluation.reveals;
-    const { node, evict, append } = this.#parts;
-    const { step, elsewhere } = evaluation;
-    if (elsewhere !== undefined) evict(elsewhere, now);
-    const recreated = step?.recreated;
+  #apply(
+    request: MutationRequest,
+    evaluation: Extract<Evaluation, { kind: "apply" }>,
+    call: ShardCall,
+    minInSync: number,
+  ): Sequence | CacheError | undefined {
+    const { step, elsewhere, records } = evaluation;
+    const insync = evaluation.insync && !waitsForPrimaryOnly(request);
     // ⚑ link-sends-absent
-    const sequence = append(evaluation.records, now, { request, recreated });
-    if (request.kind === "step" && request.identity && step && hasLargeResult(evaluation)) {
-      node.retained.add(request.identity, sequence, step.result, deadline);
+    const source = { request, call, insync, recreated: step?.recreated };
+    const sequence = this.commit(records, elsewhere, minInSync, call.now, source);
+    if (typeof sequence !== "number" || request.kind !== "step") return sequence;
+    if (request.identity && step && hasLargeResult(evaluation)) {
+      this.#parts.node.retained.add(request.identity, sequence, step.result, call.deadline);
     }
     return sequence;
   }

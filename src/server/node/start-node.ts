@@ -17,7 +17,6 @@ import { HttpServer } from "../../api/http/server.js";
 import { ItemInspector } from "../../api/resp/item-inspector.js";
 import { RedisListener, type RedisListenerOptions } from "../../api/resp/listener.js";
 import { Latencies } from "../../base/latencies.js";
-import { Random } from "../../base/random.js";
 import { after } from "../../base/time.js";
 import { createCacheEngine } from "../../cache/cache-engine.js";
 import type { ArenaOptions } from "../../cache/memory/arena.js";
@@ -43,7 +42,6 @@ import { Reload } from "../../platform/reload.js";
 import { systemClock } from "../../platform/system-clock.js";
 import { timedLogStore } from "../../platform/timed-log-store.js";
 import { defaultRaftConfig, timingForLease } from "../../raft/config.js";
-import { createBatchProgram } from "../../redis/batch-program.js";
 import type { DelayMeter } from "../../service/admin/delay-meter.js";
 import { ShardExports } from "../../service/admin/shard-exports.js";
 import type { CacheService } from "../../service/cache-service.js";
@@ -146,8 +144,7 @@ async function compose(
   const steps = new StepEngine(config.memoryBytes);
   const options = nodeOptions(config, opened, { ports, steps }, onFatal);
   const node = new NodeDriver({ ...options, process });
-  const batchProgram = createBatchProgram(systemClock, new Random(options.seed + 1));
-  const serviceOptions = { pid: ownPid, batchProgram, splitAbove: config.splitAbove };
+  const serviceOptions = { pid: ownPid, splitAbove: config.splitAbove };
   const services = createNodeServices<messages.v1.OriginWorker>(node, serviceOptions);
   const { shards: cache, origins, backend, meter, data } = services;
   const guard = guardOf(tls, node, { logger, metrics });
@@ -339,7 +336,14 @@ function httpServer(
 
 function redisListener(
   config: NodeConfig,
-  { batched, data, slots, backend, cacheFor, fastPathFor }: NodeServices<messages.v1.OriginWorker>,
+  {
+    forwarder,
+    data,
+    slots,
+    backend,
+    cacheFor,
+    fastPathFor,
+  }: NodeServices<messages.v1.OriginWorker>,
   {
     startUp,
     tls,
@@ -355,7 +359,7 @@ function redisListener(
     slots,
     cache: cacheFor("redis"),
     plain: fastPathFor("redis"),
-    batched,
+    forwarder,
     statistics: backend.statistics,
     admin: backend.admin,
     secured: tls && ((hear) => tls.doors.secured(hear)),

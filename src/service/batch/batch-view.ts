@@ -39,13 +39,14 @@ export class BatchView implements StepItems, StepItem {
   key: Uint8Array = emptyBytes;
   value: Uint8Array = emptyBytes;
   version = 0 as Sequence;
-  /** The primary of the current key. */
-  shard!: ShardFastPath;
+  /** The primary of the current key; undefined = it is not here, and the view cannot be used. */
+  primary: ShardFastPath | undefined = undefined;
   change: BatchChange | undefined = undefined;
   readonly #batch: FastPath;
   /** The key, followed by the new value. The ID of the last client is at the end. */
   readonly #scratch = new Uint8Array(clientAt + 3 * limits.clientIdMax);
   #client = noClient;
+  #clientEnd = clientAt;
   readonly #scratchView = viewOf(this.#scratch);
   #route!: FastPathRoute;
   #scope: KeyScope = "key";
@@ -66,7 +67,11 @@ export class BatchView implements StepItems, StepItem {
     this.#batch = batch;
   }
 
-  /** Starts an operation. False = this node cannot serve its first key in a batch. */
+  get shard(): ShardFastPath {
+    return this.primary ?? decline();
+  }
+
+  /** Starts an operation. False = no batch can use its first key. */
   open(route: FastPathRoute, key: Uint8Array, scope: KeyScope, isRead: boolean): boolean {
     this.#route = route;
     this.#scope = isRead ? scope : "key";
@@ -90,21 +95,17 @@ export class BatchView implements StepItems, StepItem {
     item.valueAt = item.keyEnd;
     item.valueEnd = item.keyEnd + (isSet ? this.value.length : 0);
     if (isSet) copyBytes(this.#scratch, item.valueAt, this.value);
-    return this.shard.commit(this.change, item, this.#expiry, now);
+    return this.shard.change(this.change, item, this.#expiry, now);
   }
 
-  #identify({ clientId, requestSeq, ackedUpTo }: RequestIdentity): void {
-    const { item } = this.#batch;
-    if (clientId !== this.#client) {
-      const bytes = utf8(clientId);
-      this.#client = clientId;
+  #identify(identity: RequestIdentity): void {
+    if (identity.clientId !== this.#client) {
+      const bytes = utf8(identity.clientId);
+      this.#client = identity.clientId;
+      this.#clientEnd = clientAt + bytes.length;
       this.#scratch.set(bytes, clientAt);
-      item.clientAt = clientAt;
-      item.clientEnd = clientAt + bytes.length;
     }
-    item.clientId = clientId;
-    item.requestSeq = requestSeq;
-    item.ackedUpTo = ackedUpTo;
+    this.#batch.item.identify(identity, clientAt, this.#clientEnd);
   }
 
   /** Removes the operation's lookups from the hit ratio. */
@@ -215,9 +216,7 @@ export class BatchView implements StepItems, StepItem {
     copyBytes(this.#scratch, 0, prefix);
     copyBytes(this.#scratch, prefix.length, key);
     this.#batch.item.point(this.#scratchView, 0, length);
-    const shard = this.#batch.primary(this.#route, 0);
-    if (shard === undefined) return false;
-    this.shard = shard;
+    this.primary = this.#batch.primary(this.#route, 0);
     this.key = key;
     this.#exists = undefined;
     this.#storedExpiry = 0;

@@ -359,7 +359,8 @@ export class RequestStream {
     return this.#plain.set(tag, namespace, this.#unanswered() < limits.sessionOperationsMax);
   }
 
-  #awaitCopies(tag: number, row: ShardFastPath, { sets }: FastPathRoute): void {
+  #awaitCopies(tag: number, row: ShardFastPath, route: FastPathRoute): void {
+    const sets = this.#backend.plain.meterOf(route, "set");
     const { item, now } = this.#backend.plain;
     const deadline = answerBy(this.#operation.deadlineMs || limits.defaultDeadlineMs, now);
     this.#noteUnanswered(tag);

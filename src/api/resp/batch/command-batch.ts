@@ -1,185 +1,334 @@
-// Runs consecutive data commands on local primaries as one batch: the clock, the namespace and the
-// permissions are read once, and the lease is checked last. An operation that fails, has to wait or
-// needs more than a batch's view offers is left in the input for the general path.
-// Hot path: bench:mix.
+// Takes a connection's consecutive data commands through the request pipeline together: admit,
+// order, route, execute, complete. The clock, the namespace and the permissions are read once, and
+// the lease is checked last. Commands for other primaries form a run (pending-run.ts). The first
+// command that needs more stays in the input, for command-pipeline.ts. Hot path: bench:mix.
 
-import { randomInt } from "node:crypto";
+import { viewOf } from "../../../base/byte-ranges.js";
 import { bytesEqual } from "../../../base/bytes.js";
-import { Random } from "../../../base/random.js";
 import { lapsed, lapsedRead } from "../../../driver/shard/refusals.js";
+import type { Slot } from "../../../model/ids.js";
 import { longStepsSince } from "../../../model/long-steps/signals.js";
-import { invoke } from "../../../redis/commands/invoke.js";
-import { Items } from "../../../redis/types/items.js";
-import { isError, queued } from "../../../resp/reply.js";
-import type { ReplyWriter } from "../../../resp/reply-writer.js";
+import { noSequence } from "../../../model/sequence.js";
+import { slotCount } from "../../../model/slot.js";
+import type { Args } from "../../../redis/types/args.js";
+import { bytesOf } from "../../../redis/types/args.js";
+import type { Reply } from "../../../resp/reply.js";
+import { ReplyWriter } from "../../../resp/reply-writer.js";
 import type { RequestParser } from "../../../resp/request-parser.js";
-import { BatchView } from "../../../service/batch/batch-view.js";
-import type { FastPath, FastPathRoute } from "../../../service/fast-path.js";
+import type { RunForwarder } from "../../../service/batch/run-forwarder.js";
 import type { RateLimiter } from "../../admission/rate-limiter.js";
 import { type Client, isClientCommand } from "../client.js";
 import { errorOf } from "../data.js";
 import type { Facts } from "../namespace-facts.js";
 import { mayJoin } from "../shared-steps.js";
-import { runBatchedScript } from "./batched-script.js";
-import { type Operation, Operations } from "./operations.js";
+import { acceptQueued, type BatchExecutor } from "./batch-executor.js";
+import type { Candidate } from "./operation.js";
+import { PendingRun } from "./pending-run.js";
 
-/** These bound the duration of a batch: its operations, their elements, and its reply bytes. */
-const operationsMax = 64;
-const slice = 1024;
-const replyBytesMax = 256 * 1024;
+/** These bound the duration of a batch. A plain operation has weight 1. */
+const weightMax = 256;
+const commandWeight = 4;
+const bytesMax = 256 * 1024;
+const forwardedBytesMax = 16 * 1024;
 /** Operations are not timed individually, so none runs here if the slow log might want it. */
 const slowUsMin = 5000;
-const runLength = 3;
+/** More writes to one collection are better joined into one record than replicated one by one. */
+const sameKeyWritesMax = 3;
+
+/** The commands of a connection that have no reply yet. */
+export type Earlier = { blocks(slot: Slot): boolean };
 
 export class CommandBatch {
-  readonly #batch: FastPath;
+  readonly #executor: BatchExecutor;
+  readonly #forwarder: RunForwarder;
   readonly #writer: ReplyWriter;
-  readonly #view: BatchView;
-  readonly #operations = new Operations();
-  readonly #random = new Random(randomInt(2 ** 32));
-  /** Requests that are left to the general path, so that it can join them. */
+  readonly #scratch = new ReplyWriter();
+  readonly #exec: Candidate;
+  /** For each slot, the number of the last operation that forwarded a read of it. */
+  readonly #readIn = new Float64Array(slotCount);
+  #number = 0;
+  /** Requests that are left to the caller, so that it can join them. */
   #skips = 0;
 
-  constructor(batch: FastPath, writer: ReplyWriter) {
-    this.#batch = batch;
+  // The current batch.
+  #facts!: Facts;
+  #earlier: Earlier | undefined;
+  #run: PendingRun | undefined;
+  #firstNumber = 0;
+  #mayRead = false;
+  #mayWrite = false;
+  /** The commands that were served here. Only the first `#servedCount` are valid. */
+  readonly #served: Candidate[] = [];
+  #servedCount = 0;
+  #lastKey: Uint8Array | undefined;
+  #sameKeyWrites = 0;
+
+  constructor(executor: BatchExecutor, forwarder: RunForwarder, writer: ReplyWriter) {
+    this.#executor = executor;
+    this.#forwarder = forwarder;
     this.#writer = writer;
-    this.#view = new BatchView(batch);
+    this.#exec = executor.operation.named(bytesOf("exec"));
   }
 
-  /** Answers the next requests, as far as it can. False = nothing was read or written. */
-  answer(parser: RequestParser, client: Client, limiter?: RateLimiter): boolean {
-    const { stats } = client.services;
-    if (stats.slowUs >= 0 && stats.slowUs < slowUsMin) return false;
+  /**
+   * Takes the next requests, as far as it can. False = nothing was read or written. Replies that
+   * must wait for other nodes or for `earlier` ones are returned as a run, which the caller starts.
+   */
+  serve(
+    parser: RequestParser,
+    client: Client,
+    limiter: RateLimiter | undefined,
+    earlier: Earlier | undefined,
+  ): boolean | PendingRun {
     if (this.#skips > 0) {
       this.#skips--;
       return false;
     }
-    const first = this.#operations.next(parser);
-    if (first === undefined || !this.#batch.begin()) return false;
-    const start = parser.unreadAt;
-    const written = this.#writer.length;
-    const done = this.#runAll(first, parser, client, limiter);
-    if (!this.#batch.end()) {
-      // Writes have taken effect, so only the reads after the last one can run again.
-      while (done.at(-1)?.isRead) done.pop();
-      parser.skipTo(done.at(-1)?.end ?? start);
-      this.#writer.cut(written);
-      for (const operation of done) this.#refuse(operation, client);
+    const [executor, writer] = [this.#executor, this.#writer];
+    if (!this.#begin(client, earlier)) return false;
+    const { operation, batch } = executor;
+    const { view, unreadAt: start, unreadEnd } = parser;
+    const written = writer.length;
+    let [at, writesEnd, weight] = [start, start, 0];
+    while (executor.decode(view, at, unreadEnd) && this.#admits(client)) {
+      if (limiter !== undefined && limiter.waitMs(batch.now) > 0) break;
+      if (!this.#route(client, at)) break;
+      limiter?.charge(batch.now, operation.cost);
+      client.lastCommand =
+        operation.candidate.form === "transaction" ? "exec" : operation.candidate.name;
+      at = operation.end;
+      if (!operation.isRead && executor.shard !== undefined) writesEnd = at;
+      weight += operation.isPlain ? 1 : Math.max(commandWeight, operation.cost);
+      if (weight >= weightMax || writer.length + at - start > bytesMax || executor.isSpent) break;
     }
-    for (const operation of done) this.#count(operation, client);
-    return done.length > 0;
+    let run = this.#run;
+    this.#run = undefined;
+    this.#earlier = undefined;
+    if (executor.end()) this.#count(client);
+    else {
+      // Local writes have taken effect, so only the operations after the last one can run again.
+      writer.cut(written);
+      this.#fail(client, view, start, writesEnd);
+      at = writesEnd;
+      run = undefined;
+    }
+    if (at === start) return false;
+    parser.skipTo(at);
+    if (run === undefined && earlier === undefined) return true;
+    run ??= new PendingRun(client, batch.mapVersion);
+    run.close(view, writer, earlier === undefined ? undefined : written);
+    return run;
   }
 
-  #runAll(
-    first: Operation,
-    parser: RequestParser,
-    client: Client,
-    limiter: RateLimiter | undefined,
-  ): Operation[] {
-    const { now } = this.#batch;
-    const route = this.#batch.routeOf(client.namespace);
-    const facts = client.services.data.options.facts.of(client.namespace);
-    const done: Operation[] = [];
-    // A session has to remember what it reads.
-    if (!route?.isBatched || route.readMode === "session") return done;
-    if (facts.clusterVersion < longStepsSince) return done;
-    const elementsMax = facts.config.maxStepElements;
-    const items = new Items(this.#view, Date.now(), { random: this.#random, slice, elementsMax });
-    let mayRead = false;
-    let mayWrite = false;
-    for (let next: Operation | undefined = first; next; next = this.#operations.next(parser)) {
-      if (next.isTransaction && client.watched.length > 0) break;
-      if (next.isRead) mayRead ||= client.may("read", route.name);
-      else mayWrite ||= !facts.emitsEvents() && client.may("write", route.name);
-      if (!(next.isRead ? mayRead : mayWrite)) break;
-      if (limiter !== undefined && limiter.waitMs(now) > 0) break;
-      if (continuesRun(done, next, facts)) {
-        this.#skips = runLength + 1;
-        break;
-      }
-      if (!this.#run(next, items, route, client)) break;
-      limiter?.charge(now, next.cost);
-      parser.skipTo(next.end);
-      if (done.push(next) === operationsMax || this.#writer.length > replyBytesMax) break;
-      if (items.work.sliceLeft < slice / 2) break;
-    }
-    return done;
+  /** Runs one admitted command on a local primary. undefined = it has had no effect. */
+  serveOne(client: Client, args: Args): Reply | undefined {
+    const [executor, writer] = [this.#executor, this.#scratch];
+    if (!this.#beginOne(client, args) || executor.locate("slot") === undefined) return undefined;
+    writer.version = client.version;
+    if (executor.shard === undefined || !this.#execute(client, writer)) return undefined;
+    const bytes = writer.take();
+    client.received(bytes.length);
+    if (executor.end()) return { kind: "encoded", bytes };
+    return executor.operation.isRead ? undefined : errorOf(lapsed());
   }
 
-  /** False = the operation has had no effect. */
-  #run(operation: Operation, items: Items, route: FastPathRoute, client: Client): boolean {
-    const { candidate, key, isRead } = operation;
-    const view = this.#view;
-    const scope = !candidate.spansSlots ? "key" : client.kind === "proxy" ? "node" : "slot";
-    if (!view.open(route, key, scope, isRead)) return false;
-    const written = this.#writer.length;
-    if (!(this.#evaluate(operation, items, client) && view.commit())) {
-      this.#writer.cut(written);
-      view.uncount();
-      candidate.declined();
-      return false;
-    }
-    candidate.succeeded();
-    const batch = this.#batch;
-    batch.count(route, candidate.kind);
-    if (view.change === undefined) return true;
-    const { sequence } = batch.item;
-    if (route.readMode !== "linearizable") client.past.note(batch.slot, sequence);
-    client.written.note(route.name, view.shard.shard, sequence, batch.mapVersion);
+  /** One admitted command as a run; undefined = it cannot be forwarded in one. */
+  runOf(client: Client, args: Args, slot: Slot): PendingRun | undefined {
+    let bytes = 0;
+    for (const arg of args) bytes += arg.length;
+    if (bytes > forwardedBytesMax || !this.#beginOne(client, args)) return undefined;
+    const { operation, batch } = this.#executor;
+    const shard = this.#forwarder.targetOf(slot);
+    if (shard === undefined || !this.#mayForward(client)) return undefined;
+    const run = new PendingRun(client, batch.mapVersion);
+    this.#scratch.reply(args);
+    run.add(run.request(operation.candidate, 0, this.#scratch.length, 0), shard, slot, 0);
+    run.input = viewOf(this.#scratch.take());
+    return run;
+  }
+
+  #begin(client: Client, earlier: Earlier | undefined): boolean {
+    // Only a step reports what client-side caches and the importer need.
+    if (client.tracker !== undefined || client.isImporter) return false;
+    if (!this.#executor.begin(client.namespace)) return false;
+    this.#facts = client.services.data.options.facts.of(client.namespace);
+    this.#earlier = earlier;
+    this.#firstNumber = this.#number;
+    this.#mayRead = false;
+    this.#mayWrite = false;
+    this.#servedCount = 0;
+    this.#lastKey = undefined;
     return true;
   }
 
-  /** Writes the replies before the commit, which may overwrite the values that they refer to. */
-  #evaluate({ calls, isTransaction }: Operation, items: Items, client: Client): boolean {
-    if (isTransaction) {
-      this.#acceptQueued(calls.length);
-      this.#writer.arrayHeader(calls.length);
+  #beginOne(client: Client, args: Args): boolean {
+    const { operation } = this.#executor;
+    if (!operation.assign(operation.named(args[0]), args)) return false;
+    return this.#begin(client, undefined) && this.#admits(client);
+  }
+
+  #admits(client: Client): boolean {
+    const { operation, route } = this.#executor;
+    if (!operation.isPlain && !this.#admitsCommand(client)) return false;
+    if (operation.isRead) {
+      // A session has to remember what it reads.
+      this.#mayRead ||= route.readMode !== "session" && client.may("read", route.name);
+      return this.#mayRead;
     }
-    try {
-      for (const { command, words } of calls) {
-        const reply = isClientCommand(command)
-          ? runBatchedScript(client, items, words)
-          : invoke(items, command, words);
-        if (isError(reply)) return false;
-        this.#writer.reply(reply);
-      }
-      return true;
-    } catch {
-      // If it is a real error, the general path gets it too, and reports it.
-      return false;
+    // Only a step reports keyspace events.
+    this.#mayWrite ||= !this.#facts.emitsEvents() && client.may("write", route.name);
+    return this.#mayWrite;
+  }
+
+  #admitsCommand(client: Client): boolean {
+    const { operation, route } = this.#executor;
+    const { command, form } = operation.candidate;
+    const { slowUs } = client.services.stats;
+    if ((slowUs >= 0 && slowUs < slowUsMin) || route.readMode === "session") return false;
+    if (this.#facts.clusterVersion < longStepsSince) return false;
+    if (isClientCommand(command)) {
+      // Scripts and transactions wait for all earlier commands.
+      if (this.#earlier !== undefined || this.#run !== undefined) return false;
+      return form === "script" || client.watched.length === 0;
+    }
+    const key = operation.isRead ? undefined : operation.keys[0];
+    const isSame =
+      key !== undefined && this.#lastKey !== undefined && bytesEqual(key, this.#lastKey);
+    this.#lastKey = key;
+    this.#sameKeyWrites = isSame ? this.#sameKeyWrites + 1 : 0;
+    if (this.#sameKeyWrites < sameKeyWritesMax || !mayJoin(command, this.#facts)) return true;
+    this.#skips = sameKeyWritesMax + 1;
+    return false;
+  }
+
+  /** Executes the operation or adds it to the run. False = it has had no effect. */
+  #route(client: Client, at: number): boolean {
+    const executor = this.#executor;
+    const { isPlain, keys, candidate, isRead, end } = executor.operation;
+    const hasKeys = !isPlain && keys.length > 1;
+    const slot = executor.locate(!hasKeys ? "key" : client.kind === "proxy" ? "node" : "slot");
+    if (slot === undefined) return false;
+    // ⚑ batch-follows-earlier-commands
+    const isBehind = this.#earlier?.blocks(slot) === true;
+    if (isBehind) return false;
+    if (hasKeys && this.#isSpread(keys, slot)) return this.#spread(client, at);
+    if (executor.shard !== undefined) return this.#execute(client, this.#writer);
+    // If the response were lost, the repeated read would see this write.
+    // ⚑ forwarded-read-is-last
+    const followsRead = !isRead && (this.#readIn[slot] ?? 0) > this.#firstNumber;
+    const shard = followsRead ? undefined : this.#forwarder.targetOf(slot);
+    if (shard === undefined || end - at > forwardedBytesMax) return false;
+    if (!this.#mayForward(client)) return false;
+    if (isRead) this.#readIn[slot] = ++this.#number;
+    this.#run ??= new PendingRun(client, executor.batch.mapVersion);
+    const { length } = this.#writer;
+    this.#run.add(this.#run.request(candidate, at, end, length), shard, slot, length);
+    return true;
+  }
+
+  #mayForward(client: Client): boolean {
+    const { operation, route } = this.#executor;
+    if (client.kind !== "proxy" || !client.isOrdered || !route.isBatched) return false;
+    if (this.#run === undefined && !this.#forwarder.isAvailable) return false;
+    // Other reads may be served by a local replica.
+    if (operation.isRead && client.readMode !== "linearizable") return false;
+    return operation.candidate.form === "data" && operation.candidate.remote.admits();
+  }
+
+  /** Whether the keys are in several slots, not all of which can be read here and now. */
+  #isSpread(keys: Args, first: Slot): boolean {
+    const { batch, shard } = this.#executor;
+    if (this.#earlier === undefined && batch.leadsAll) return false;
+    return keys.some((key) => {
+      const slot = this.#facts.slotOf(key);
+      if (slot === first) return false;
+      return shard === undefined || !batch.leads(slot) || this.#earlier?.blocks(slot) === true;
+    });
+  }
+
+  /** Reads the local keys of an MGET, and adds the others to the run. */
+  #spread(client: Client, at: number): boolean {
+    const [executor, writer] = [this.#executor, this.#writer];
+    const { operation, batch } = executor;
+    const { candidate, keys, calls, end } = operation;
+    if (candidate.spread !== "list" || !this.#mayForward(client)) return false;
+    const number = ++this.#number;
+    const name = calls[0]?.args[0] as Uint8Array;
+    const slots = keys.map(this.#facts.slotOf);
+    const shards = slots.map((slot) => this.#forwarder.targetOf(slot));
+    const local = [name];
+    for (let i = 0; i < keys.length; i++) {
+      const slot = slots[i] as Slot;
+      // Keys of one slot must be read atomically, also if they are repeated.
+      if (this.#earlier?.blocks(slot) === true || this.#readIn[slot] === number) return false;
+      if (shards[i] === undefined) local.push(keys[i] as Uint8Array);
+      else this.#readIn[slot] = number;
+    }
+    if (local.length > keys.length) return false;
+    let values: Reply | undefined = [];
+    if (local.length > 1) {
+      operation.keys = local.slice(1, 2);
+      const isHere = executor.locate("node") !== undefined && executor.shard !== undefined;
+      values = isHere ? executor.read(candidate.command, local) : undefined;
+    }
+    if (!Array.isArray(values)) return false;
+    this.#run ??= new PendingRun(client, batch.mapVersion);
+    const request = this.#run.request(candidate, at, end, writer.length);
+    const last = keys[keys.length - 1] as Uint8Array;
+    // Each bulk string ends two bytes after its argument.
+    const offset = end - last.byteOffset - last.length;
+    let [keyAt, next] = [offset + name.byteOffset + name.length, 0];
+    writer.arrayHeader(keys.length);
+    for (let i = 0; i < keys.length; i++) {
+      const [key, shard] = [keys[i] as Uint8Array, shards[i]];
+      const keyEnd = offset + key.byteOffset + key.length;
+      if (shard === undefined) writer.reply(values[next++]);
+      else this.#run.add(request, shard, slots[i] as Slot, writer.length).onlyKey(i, keyAt, keyEnd);
+      keyAt = keyEnd;
+    }
+    request.outputEnd = writer.length;
+    return true;
+  }
+
+  #execute(client: Client, writer: ReplyWriter): boolean {
+    const executor = this.#executor;
+    const { operation, batch, route, shard } = executor;
+    const { candidate, isPlain } = operation;
+    if (shard === undefined || !(isPlain || candidate.local.admits())) return false;
+    const sequence = executor.execute(writer, client);
+    if (!isPlain) candidate.local.note(sequence !== undefined);
+    if (sequence === undefined) return false;
+    if (sequence !== noSequence) {
+      client.noteWrite(route.name, batch.slot, shard.shard, sequence, batch.mapVersion);
+    }
+    batch.count(route, candidate.label);
+    this.#served[this.#servedCount++] = candidate;
+    if (candidate.form !== "transaction") return true;
+    for (const call of operation.calls) this.#served[this.#servedCount++] = call.candidate;
+    this.#served[this.#servedCount++] = this.#exec;
+    return true;
+  }
+
+  #count({ services }: Client): void {
+    const [served, count] = [this.#served, this.#servedCount];
+    const us = 1000 * this.#executor.batch.eachMs;
+    for (let from = 0, to = 1; from < count; to++) {
+      if (to < count && served[to] === served[from]) continue;
+      services.stats.count((served[from] as Candidate).name, to - from, us);
+      from = to;
     }
   }
 
-  /** Answers MULTI and the commands after it. */
-  #acceptQueued(commands: number): void {
-    this.#writer.ok();
-    for (let i = 0; i < commands; i++) this.#writer.reply(queued);
+  /** Writes errors for the operations of a batch whose lease has ended. */
+  #fail({ services }: Client, view: DataView, start: number, end: number): void {
+    const { operation } = this.#executor;
+    for (let at = start; this.#executor.decode(view, at, end); at = operation.end) {
+      const { candidate, calls, isRead } = operation;
+      const isTransaction = candidate.form === "transaction";
+      const error = errorOf(isRead ? lapsedRead() : lapsed());
+      if (isTransaction) acceptQueued(this.#writer, calls.length);
+      this.#writer.reply(error);
+      services.stats.failed(isTransaction ? "exec" : candidate.name, error);
+    }
   }
-
-  #refuse({ candidate, calls, isTransaction, isRead }: Operation, client: Client): void {
-    const error = errorOf(isRead ? lapsedRead() : lapsed());
-    if (isTransaction) this.#acceptQueued(calls.length);
-    this.#writer.reply(error);
-    client.services.stats.failedPlain(isTransaction ? "exec" : candidate.name, error);
-  }
-
-  #count({ candidate, calls, isTransaction }: Operation, client: Client): void {
-    const { stats } = client.services;
-    client.lastCommand = isTransaction ? "exec" : candidate.name;
-    stats.count(client.lastCommand).us += 1000 * this.#batch.eachMs;
-    if (!isTransaction) return;
-    stats.count(candidate.name);
-    for (const { command } of calls) stats.count(command.name);
-  }
-}
-
-/** Many writes to one collection are better joined into one record than replicated one by one. */
-function continuesRun(done: readonly Operation[], next: Operation, facts: Facts): boolean {
-  const { command } = next.candidate;
-  if (next.isRead || command === undefined || done.length < runLength) return false;
-  for (let back = 1; back <= runLength; back++) {
-    const { key, isRead } = done[done.length - back] as Operation;
-    if (isRead || !bytesEqual(key, next.key)) return false;
-  }
-  return !isClientCommand(command) && mayJoin(command, facts);
 }

@@ -4,7 +4,6 @@
 
 import { bytesEqual, emptyBytes } from "../../../base/bytes.js";
 import { hash32 } from "../../../base/hash.js";
-import type { ReplyFence } from "../../../model/data-request.js";
 import type { Slot } from "../../../model/ids.js";
 import { keysOf } from "../../../redis/commands/command.js";
 import type { Args } from "../../../redis/types/args.js";
@@ -145,13 +144,10 @@ function start(lane: Lane): void {
 }
 
 /** Stands for all members, and notes the step's record for WAIT and read-your-writes. */
-function clientOf({ client, slot }: Member, members: readonly Member[]): DataClient {
+function clientOf({ client }: Member, members: readonly Member[]): DataClient {
   const { namespace, version } = client;
-  const noteFence = (_: string, fence: ReplyFence): void => {
-    for (const member of members) {
-      member.client.past.note(slot, fence.sequence);
-      member.client.written.noteFence(namespace, fence);
-    }
+  const noteWrite: Client["noteWrite"] = (name, slot, shard, sequence, map) => {
+    for (const member of members) member.client.noteWrite(name, slot, shard, sequence, map);
   };
-  return { namespace, version, kind: "proxy", tracker: undefined, written: { noteFence } };
+  return { namespace, version, kind: "proxy", tracker: undefined, noteWrite };
 }

@@ -1,0 +1,200 @@
+// Executes the operations of a batch on local primaries, for this node's clients and for those of
+// its peers. It handles only success: an operation that fails, has to wait or needs more than a
+// batch's view offers is declined, and has had no effect. Hot path: bench:mix.
+
+import { emptyBytes } from "../../../base/bytes.js";
+import type { Random } from "../../../base/random.js";
+import type { ShardFastPath } from "../../../driver/shard/fast-path.js";
+import type { Sequence, Slot } from "../../../model/ids.js";
+import { noClient } from "../../../model/plain-item.js";
+import { noSequence } from "../../../model/sequence.js";
+import { invoke } from "../../../redis/commands/invoke.js";
+import type { Args } from "../../../redis/types/args.js";
+import { kindOf } from "../../../redis/types/collections.js";
+import { Items } from "../../../redis/types/items.js";
+import { isError, ok, queued, type Reply } from "../../../resp/reply.js";
+import { codeOfReply } from "../../../resp/reply-code.js";
+import type { ReplyWriter } from "../../../resp/reply-writer.js";
+import { BatchView, type KeyScope } from "../../../service/batch/batch-view.js";
+import type { FrameExecutor, ReceivedCommand } from "../../../service/batch/run-frames.js";
+import type { FastPath, FastPathRoute } from "../../../service/fast-path.js";
+import { type Client, type Command, isClientCommand } from "../client.js";
+import { runBatchedScript } from "./batched-script.js";
+import { Operation } from "./operation.js";
+
+/** The elements that consecutive operations may process, and how often a peer's frame may. */
+const slice = 1024;
+const frameSlicesMax = 128;
+/** A larger value is read alone, under its connection's flow control. */
+const forwardedValueBytesMax = 32 * 1024;
+const okCode = codeOfReply(ok) ?? 0;
+
+export class BatchExecutor implements FrameExecutor {
+  readonly operation = new Operation();
+  readonly batch: FastPath;
+  /** The batch's namespace. */
+  route!: FastPathRoute;
+  /** The local primary of the operation's first key. */
+  shard: ShardFastPath | undefined;
+  readonly #view: BatchView;
+  readonly #random: Random;
+  readonly #wall: () => number;
+  #items: Items | undefined;
+  #slices = 0;
+
+  constructor(batch: FastPath, random: Random, wall: () => number) {
+    this.batch = batch;
+    this.#view = new BatchView(batch);
+    this.#random = random;
+    this.#wall = wall;
+  }
+
+  /** Whether the batch has done so much work that other clients should have a turn. */
+  get isSpent(): boolean {
+    return this.#items !== undefined && this.#items.work.sliceLeft < slice / 2;
+  }
+
+  begin(namespace: string): boolean {
+    const route = this.batch.begin() ? this.batch.routeOf(namespace) : undefined;
+    if (route === undefined) return false;
+    this.route = route;
+    this.#items = undefined;
+    this.#slices = 0;
+    return true;
+  }
+
+  end(): boolean {
+    return this.batch.end();
+  }
+
+  decode(view: DataView, at: number, limit: number): boolean {
+    const item = this.route.prefix.length === 0 ? this.batch.item : undefined;
+    return this.operation.decode(view, at, limit, item);
+  }
+
+  /** Sets `shard`, and returns the first key's slot. undefined = no batch can run the operation. */
+  locate(scope: KeyScope): Slot | undefined {
+    const { batch, route } = this;
+    const { isPlain, isRead, keys } = this.operation;
+    if (isPlain) {
+      if (!(isRead ? route.isRead : route.isWritten)) return undefined;
+      this.shard = batch.primary(route, 0);
+    } else {
+      if (!route.isBatched || !this.#view.open(route, keys[0] ?? emptyBytes, scope, isRead)) {
+        return undefined;
+      }
+      this.shard = this.#view.primary;
+    }
+    return batch.slot;
+  }
+
+  serve(command: ReceivedCommand, replies: ReplyWriter): Sequence | undefined {
+    if (this.#slices > frameSlicesMax || !this.route.isBatched) return undefined;
+    if (!this.decode(command.view, command.at, command.end)) return undefined;
+    if (this.locate("slot") === undefined || !this.shard?.servesAt(command.epoch)) return undefined;
+    // ⚑ forwarded-command-is-new
+    const isRepeated = !this.operation.isRead && !this.shard.store.isNew(command);
+    return isRepeated ? undefined : this.execute(replies, undefined, command);
+  }
+
+  /**
+   * Runs the located operation and writes its reply, which may leave once the batch has ended under
+   * its lease. Returns its record's sequence, or `noSequence`; undefined = declined.
+   */
+  execute(replies: ReplyWriter, client?: Client, peer?: ReceivedCommand): Sequence | undefined {
+    const { isPlain, isRead } = this.operation;
+    const shard = this.shard as ShardFastPath;
+    // ⚑ forwarded-command-is-remembered
+    const identity = isRead ? undefined : peer;
+    let sequence: Sequence | undefined;
+    if (!isPlain) sequence = this.#run(replies, client, identity);
+    else if (isRead) sequence = this.#get(shard, replies, peer !== undefined);
+    else sequence = this.#set(shard, replies, identity);
+    if (sequence !== undefined) this.batch.served();
+    return sequence;
+  }
+
+  /** Runs the located read, and returns its reply. undefined = declined. */
+  read(command: Command, args: Args): Reply | undefined {
+    const reply = this.#evaluate(command, args, undefined);
+    if (reply === undefined) this.#view.uncount();
+    else this.batch.served();
+    return reply;
+  }
+
+  #get(shard: ShardFastPath, replies: ReplyWriter, isForwarded: boolean): Sequence | undefined {
+    const { item, result, now } = this.batch;
+    if (!shard.read(item, result, now, this.route.isLoaded)) return undefined;
+    const { isHit, bytes, view, start, length } = result;
+    const isTooLarge = isForwarded && length > forwardedValueBytesMax;
+    if (!isHit) replies.null();
+    else if (isTooLarge || kindOf(bytes, start, start + length) !== "string") {
+      shard.store.uncount(item.namespace, true);
+      return undefined;
+    } else replies.bulkFrom(view, start, length);
+    return noSequence;
+  }
+
+  #set(shard: ShardFastPath, replies: ReplyWriter, from?: ReceivedCommand): Sequence | undefined {
+    const { item, now } = this.batch;
+    item.clientId = noClient;
+    item.replyCode = from === undefined ? 0 : okCode;
+    if (from !== undefined) item.identify(from, from.clientAt, from.clientEnd);
+    if (!shard.set(item, now, false)) return undefined;
+    replies.ok();
+    return item.sequence;
+  }
+
+  /** Writes the replies before the commit, which may overwrite the values that they refer to. */
+  #run(replies: ReplyWriter, client?: Client, from?: ReceivedCommand): Sequence | undefined {
+    const { calls, candidate } = this.operation;
+    const view = this.#view;
+    const before = replies.length;
+    if (candidate.form === "transaction") {
+      acceptQueued(replies, calls.length);
+      replies.arrayHeader(calls.length);
+    }
+    let reply: Reply | undefined;
+    for (const call of calls) {
+      reply = this.#evaluate(call.candidate.command, call.args, client);
+      if (reply === undefined) break;
+      replies.reply(reply);
+    }
+    const code = reply === undefined ? undefined : from === undefined ? 0 : codeOfReply(reply);
+    if (code !== undefined && view.commit(from, code)) {
+      return view.change === undefined && from === undefined
+        ? noSequence
+        : this.batch.item.sequence;
+    }
+    replies.cut(before);
+    view.uncount();
+    return undefined;
+  }
+
+  #evaluate(command: Command, args: Args, client: Client | undefined): Reply | undefined {
+    if (this.#items === undefined || (client === undefined && this.isSpent)) {
+      const elementsMax = this.route.record.config.maxStepElements;
+      this.#items = new Items(this.#view, this.#wall(), {
+        random: this.#random,
+        slice,
+        elementsMax,
+      });
+      this.#slices++;
+    }
+    try {
+      const reply = isClientCommand(command)
+        ? client && runBatchedScript(client, this.#items, args)
+        : invoke(this.#items, command, args);
+      return reply === undefined || isError(reply) ? undefined : reply;
+    } catch {
+      // If it is a real error, the request that repeats the operation reports it.
+      return undefined;
+    }
+  }
+}
+
+/** Writes the replies to MULTI and the commands after it. */
+export function acceptQueued(replies: ReplyWriter, commands: number): void {
+  replies.ok();
+  for (let i = 0; i < commands; i++) replies.reply(queued);
+}

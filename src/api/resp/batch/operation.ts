@@ -1,0 +1,163 @@
+// Decodes the requests that may run in a batch: a data command, or a script or complete transaction
+// on one key. GET and simple SET are decoded in place, without allocation. Hot path: bench:mix.
+
+import { bytesEqual, emptyBytes } from "../../../base/bytes.js";
+import type { PlainItem } from "../../../model/plain-item.js";
+import type { OperationLabel } from "../../../model/step.js";
+import { keysOf, malformed } from "../../../redis/commands/command.js";
+import { CommandIndex } from "../../../redis/commands/command-index.js";
+import { type Args, bytesOf } from "../../../redis/types/args.js";
+import { Lookahead } from "../../../resp/lookahead.js";
+import { PlainCommands } from "../../../resp/plain-commands.js";
+import { allCommands } from "../all-commands.js";
+import { type Command, isClientCommand } from "../client.js";
+import { isScript } from "../commands/scripting.js";
+
+const queuedMax = 16;
+const backoffMax = 255;
+
+/** A declined attempt is wasted, so the next calls of its command skip the batch. */
+export class Backoff {
+  #length = 0;
+  #skips = 0;
+
+  admits(): boolean {
+    if (this.#skips === 0) return true;
+    this.#skips--;
+    return false;
+  }
+
+  note(hasSucceeded: boolean): void {
+    if (!hasSucceeded) this.#skips = this.#length;
+    this.#length = hasSucceeded ? this.#length >> 1 : Math.min(backoffMax, 2 * this.#length + 1);
+  }
+}
+
+/** A command, and how it has fared in batches. */
+export class Candidate {
+  readonly name: string;
+  readonly command: Command;
+  /** What it can be in a batch. */
+  readonly form: "data" | "script" | "transaction" | "none";
+  /** The operation label of its metrics, which must not depend on the path that it takes. */
+  readonly label: OperationLabel;
+  readonly spread: "list" | "sum" | "ok" | undefined;
+  readonly local = new Backoff();
+  readonly remote = new Backoff();
+
+  constructor(command: Command) {
+    this.name = command.name;
+    this.command = command;
+    if (!isClientCommand(command)) this.form = command.waitMs || command.parts ? "none" : "data";
+    else if (command.name === "multi") this.form = "transaction";
+    else this.form = isScript(command) ? "script" : "none";
+    this.spread = isClientCommand(command) ? undefined : command.spread;
+    this.label = isClientCommand(command) ? "step" : command.operation;
+  }
+}
+
+type Call = { readonly candidate: Candidate; readonly args: Args };
+
+/** Reused: its fields describe the operation that was decoded last. */
+export class Operation {
+  /** The command, or MULTI. */
+  candidate: Candidate;
+  /** Whether it is in the batch's item. Then `calls` and `keys` are not set. */
+  isPlain = false;
+  isRead = false;
+  calls: readonly Call[] = [];
+  keys: Args = [];
+  /** What it counts against a rate limit. */
+  cost = 1;
+  /** Its end in the input. */
+  end = 0;
+  readonly #input = new Lookahead();
+  readonly #plain = new PlainCommands();
+  readonly #index = new CommandIndex(allCommands.map((command) => new Candidate(command)));
+  readonly #get = this.named(bytesOf("get"));
+  readonly #set = this.named(bytesOf("set"));
+
+  constructor() {
+    this.candidate = this.#get;
+  }
+
+  /** The name must be a command's. */
+  named(name: Uint8Array = emptyBytes): Candidate {
+    return this.#index.find(name, 0, name.length) as Candidate;
+  }
+
+  /**
+   * False = no complete operation starts there.
+   * @param item undefined = keys cannot be used in place
+   */
+  decode(view: DataView, at: number, limit: number, item: PlainItem | undefined): boolean {
+    const plain = this.#plain;
+    if (item === undefined || !plain.find(view, at, limit, item)) {
+      return at < limit && this.#decodeArgs(view, at, limit);
+    }
+    this.candidate = plain.isSet ? this.#set : this.#get;
+    this.isPlain = true;
+    this.isRead = !plain.isSet;
+    this.cost = 1;
+    this.end = plain.end;
+    return true;
+  }
+
+  /** Takes a command that is already decoded. False = it cannot run in a batch. */
+  assign(candidate: Candidate, args: Args): boolean {
+    const { command, form, spread } = candidate;
+    if (form === "none" || malformed(command, args) !== undefined) return false;
+    const keys = keysOf(command, args);
+    this.candidate = candidate;
+    this.isPlain = false;
+    this.isRead = command.writes !== true;
+    this.calls = [{ candidate, args }];
+    this.keys = keys;
+    this.cost = keys.length;
+    // Commands that may span slots use one key after the other, as the view requires.
+    return keys.length === 1 || (keys.length > 1 && this.isRead && spread !== undefined);
+  }
+
+  #decodeArgs(view: DataView, at: number, limit: number): boolean {
+    const input = this.#input;
+    input.open(view, at, limit);
+    const candidate = this.#nextCandidate();
+    if (candidate === undefined || candidate.form === "none") return false;
+    const isOperation =
+      candidate.form === "transaction" ? this.#transaction(candidate) : this.#command(candidate);
+    this.end = input.at;
+    return isOperation;
+  }
+
+  #command(candidate: Candidate): boolean {
+    const args = this.#input.words();
+    return args !== undefined && this.assign(candidate, args);
+  }
+
+  #transaction(multi: Candidate): boolean {
+    if (this.#input.words()?.length !== 1) return false;
+    const calls: Call[] = [];
+    let key: Uint8Array | undefined;
+    let isRead = true;
+    for (let next = this.#nextCandidate(); next?.name !== "exec"; next = this.#nextCandidate()) {
+      if (next?.form !== "data" || next.command.precheck || calls.length === queuedMax)
+        return false;
+      if (!this.#command(next) || this.keys.length > 1) return false;
+      const own = this.keys[0] as Uint8Array;
+      if (key !== undefined && !bytesEqual(own, key)) return false;
+      key ??= own;
+      isRead &&= this.isRead;
+      calls.push(this.calls[0] as Call);
+    }
+    this.candidate = multi;
+    this.calls = calls;
+    this.isRead = isRead;
+    this.cost = calls.length + 1;
+    return key !== undefined && this.#input.words()?.length === 1;
+  }
+
+  #nextCandidate(): Candidate | undefined {
+    const input = this.#input;
+    return input.name() ? this.#index.find(input.bytes, input.wordAt, input.wordEnd) : undefined;
+  }
+}

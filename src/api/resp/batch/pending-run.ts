@@ -1,0 +1,238 @@
+// A connection's consecutive commands while some of them are at other primaries. They share one
+// pending reply, which is put together from local and remote bytes. A command that is declined,
+// lost or slow leaves the run and gets a pending reply of its own. Hot path: bench:mix.
+
+import { performance } from "node:perf_hooks";
+import { pooledCopy } from "../../../base/byte-pool.js";
+import { bytesIn, emptyView, viewOf } from "../../../base/byte-ranges.js";
+import { emptyBytes } from "../../../base/bytes.js";
+import { CacheError } from "../../../model/cache-error.js";
+import type { MapVersion, Slot } from "../../../model/ids.js";
+import { noSequence } from "../../../model/sequence.js";
+import type { Shard } from "../../../model/shard-map.js";
+import type { Args } from "../../../redis/types/args.js";
+import { encodedBytes, isError, type Reply } from "../../../resp/reply.js";
+import { ReplyWriter, type RespVersion } from "../../../resp/reply-writer.js";
+import { RequestParser } from "../../../resp/request-parser.js";
+import { RemoteCommand, type Run } from "../../../service/batch/run-frames.js";
+import type { Client } from "../client.js";
+import type { Call } from "../command-stats.js";
+import { errorOf } from "../data.js";
+import type { Due } from "../replies-due.js";
+import type { Candidate } from "./operation.js";
+
+/** A client's request, with its place in the run's input and among the local replies. */
+type Request = {
+  readonly candidate: Candidate;
+  readonly at: number;
+  readonly end: number;
+  readonly outputAt: number;
+  outputEnd: number;
+};
+
+/** A request, or one key of an MGET. */
+export class RunCommand extends RemoteCommand {
+  request!: Request;
+  /** Where its reply belongs among the local ones. */
+  outputAt = 0;
+  keyIndex = 0;
+
+  onlyKey(index: number, at: number, end: number): void {
+    this.isKey = true;
+    this.keyIndex = index;
+    this.at = at;
+    this.end = end;
+  }
+}
+
+/** Takes the replies of a run, in their order. */
+export type RunOutput = {
+  /** Reserves a place for a reply before those that remain in the run. */
+  open(call?: Call): Due;
+  complete(due: Due, reply: Reply): void;
+  /** Repeats a command. Its reply completes `due`, or goes to `resolve`. */
+  repeat(command: RunCommand, args: Args, due: Due, resolve?: (reply: Reply) => void): void;
+};
+
+const writer = new ReplyWriter();
+/** Bytes of "*1\r\n". */
+const listHeadBytes = 4;
+
+export class PendingRun implements Run {
+  readonly namespace: string;
+  readonly version: RespVersion;
+  readonly commands: RunCommand[] = [];
+  input = emptyView;
+  awaited = 0;
+  ended!: (ms: number) => void;
+  readonly #client: Client;
+  readonly #mapVersion: MapVersion;
+  #local = emptyView;
+  /** The positions in the connection's buffers at which `input` and `#local` begin. */
+  #inputAt = 0;
+  #outputAt = 0;
+
+  constructor(client: Client, mapVersion: MapVersion) {
+    this.#client = client;
+    this.#mapVersion = mapVersion;
+    this.namespace = client.namespace;
+    this.version = client.version;
+  }
+
+  get bytes(): number {
+    return this.input.byteLength + this.#local.byteLength;
+  }
+
+  request(candidate: Candidate, at: number, end: number, outputAt: number): Request {
+    return { candidate, at, end, outputAt, outputEnd: outputAt };
+  }
+
+  add(request: Request, shard: Shard, slot: Slot, outputAt: number): RunCommand {
+    const command = new RunCommand(this, shard, slot);
+    command.request = request;
+    command.isRead = request.candidate.command.writes !== true;
+    command.at = request.at;
+    command.end = request.end;
+    command.outputAt = outputAt;
+    this.commands.push(command);
+    return command;
+  }
+
+  /**
+   * Copies its requests, and takes the local replies that have to wait.
+   * @param from where those begin; default: at the first forwarded request
+   */
+  close(input: DataView, output: ReplyWriter, from?: number): void {
+    const { commands } = this;
+    const first = commands[0]?.request;
+    this.#outputAt = from ?? first?.outputAt ?? 0;
+    if (output.length > this.#outputAt) this.#local = viewOf(output.takeFrom(this.#outputAt));
+    if (first === undefined) return;
+    const { end } = (commands[commands.length - 1] as RunCommand).request;
+    this.input = viewOf(pooledCopy(bytesIn(input, first.at, end)));
+    this.#inputAt = first.at;
+    for (const command of commands) {
+      command.at -= first.at;
+      command.end -= first.at;
+    }
+  }
+
+  /** Returns the replies that remain after those that were given to `output`. */
+  finish(ms: number, output: RunOutput): Reply {
+    const { commands } = this;
+    const { stats } = this.#client.services;
+    const isSlow = stats.slowUs >= 0 && 1000 * ms >= stats.slowUs;
+    let written = this.#outputAt;
+    for (let from = 0, to = 0; from < commands.length; from = to) {
+      const { request } = commands[from] as RunCommand;
+      while (to < commands.length && commands[to]?.request === request) to++;
+      this.#writeLocal(written, request.outputAt);
+      written = request.outputEnd;
+      if (this.#complete(from, to, ms) && !isSlow) {
+        stats.count(request.candidate.name, 1, 1000 * ms);
+        this.#write(from, to);
+        continue;
+      }
+      if (writer.length > 0) output.complete(output.open(), take());
+      this.#separate(from, to, ms, output);
+    }
+    this.#writeLocal(written, this.#outputAt + this.#local.byteLength);
+    return take();
+  }
+
+  /** The reply of a run of one command; undefined = that has to be repeated. */
+  finishOne(ms: number): Reply | undefined {
+    if (!this.#complete(0, 1, ms)) return timeoutOf(this.commands);
+    this.#write(0, 1);
+    return take();
+  }
+
+  /** Records the effects of a request's commands. Returns whether all have replies. */
+  #complete(from: number, to: number, ms: number): boolean {
+    const { commands, namespace } = this;
+    const { request, slot, shard, sequence } = commands[from] as RunCommand;
+    const { direct } = this.#client.services.data.options;
+    let isAnswered = true;
+    for (let at = from; at < to; at++) isAnswered &&= commands[at]?.outcome === "answered";
+    const error = isAnswered ? undefined : timeoutOf(commands.slice(from, to));
+    if (isAnswered || error) direct.meter(namespace, request.candidate.label, ms, error?.code);
+    if (isAnswered && sequence !== noSequence) {
+      this.#client.noteWrite(namespace, slot, shard.id, sequence, this.#mapVersion);
+    }
+    request.candidate.remote.note(isAnswered);
+    return isAnswered;
+  }
+
+  #write(from: number, to: number): void {
+    const { request } = this.commands[from] as RunCommand;
+    let written = request.outputAt;
+    for (let at = from; at < to; at++) {
+      const { outputAt, reply, replyAt, replyLength } = this.commands[at] as RunCommand;
+      this.#writeLocal(written, outputAt);
+      writer.encoded(reply, replyAt, replyLength);
+      written = outputAt;
+    }
+    this.#writeLocal(written, request.outputEnd);
+  }
+
+  #writeLocal(at: number, end: number): void {
+    if (end > at) writer.encoded(this.#local, at - this.#outputAt, end - at);
+  }
+
+  #separate(from: number, to: number, ms: number, output: RunOutput): void {
+    const commands = this.commands.slice(from, to);
+    const first = commands[0] as RunCommand;
+    const call = this.#callOf(first.request, ms);
+    const due = output.open(call);
+    let error: Reply | undefined = timeoutOf(commands);
+    const missing = error ? [] : commands.filter(({ outcome }) => outcome !== "answered");
+    let left = missing.length;
+    const finish = (): void => {
+      if (error === undefined) this.#write(from, to);
+      output.complete(due, error ?? take());
+    };
+    if (left === 0) finish();
+    else if (!first.isKey) output.repeat(first, call.words, due);
+    else {
+      for (const command of missing) {
+        const args = [0, command.keyIndex + 1].map((at) => call.words[at] ?? emptyBytes);
+        output.repeat(command, args, due, (reply) => {
+          const list = encodedBytes(reply);
+          if (isError(reply) || list[0] !== 0x2a) error ??= reply;
+          command.reply = viewOf(list);
+          command.replyAt = listHeadBytes;
+          command.replyLength = list.length - listHeadBytes;
+          if (--left === 0) finish();
+        });
+      }
+    }
+  }
+
+  #callOf({ candidate, at, end }: Request, ms: number): Call {
+    const parser = new RequestParser();
+    parser.push(bytesIn(this.input, at - this.#inputAt, end - this.#inputAt));
+    parser.next();
+    const [client, begunAt] = [this.#client, performance.now() - ms];
+    const { namespace, database } = client;
+    return {
+      command: candidate.command,
+      words: parser.words(),
+      client,
+      namespace,
+      database,
+      begunAt,
+    };
+  }
+}
+
+function take(): Reply {
+  return { kind: "encoded", bytes: writer.takeFrom(0) };
+}
+
+function timeoutOf(commands: readonly RunCommand[]): ReturnType<typeof errorOf> | undefined {
+  const late = commands.find(({ outcome }) => outcome === "timed-out");
+  if (late === undefined) return undefined;
+  const text = `the primary on ${late.shard.primary?.node} did not respond in time`;
+  if (late.isRead) return errorOf(new CacheError("NO_PRIMARY", text));
+  return errorOf(new CacheError("INDETERMINATE", `${text}; the write may have taken effect`));
+}

@@ -1,0 +1,151 @@
+// Forwards runs of Redis commands to their primaries, in one call per peer and event loop iteration
+// (PROTOCOL §16). The caller repeats a command that is declined or lost as a request of its own.
+//
+// Invariant: a run's commands on one slot share a frame, and those that take effect are a prefix of
+// them. A write has an identity and its record stores the reply, so a repetition has no effect.
+// Hot path: bench:mix.
+
+import { after, type Instant } from "../../base/time.js";
+import { IdentitySource } from "../../model/identity-source.js";
+import { clientId, type NodeId, type Slot } from "../../model/ids.js";
+import { limits } from "../../model/limits.js";
+import type { Shard, ShardMap } from "../../model/shard-map.js";
+import type { DataNode } from "../data-node.js";
+import {
+  decodeResponse,
+  encodeFrame,
+  type FrameExecutor,
+  type RemoteCommand,
+  type Run,
+  serveFrame,
+} from "./run-frames.js";
+
+const runsSince = 5;
+/** No further run joins a frame of this size. */
+const frameMax = { commands: 256, bytes: 128 * 1024 };
+/** Declines a whole frame of cluster version 4, whose sender then forwards each command alone. */
+const olderFrameDeclined = new Uint8Array(512);
+
+type Frame = {
+  readonly to: NodeId;
+  readonly map: ShardMap;
+  readonly begun: Instant;
+  readonly commands: RemoteCommand[];
+  bytes: number;
+};
+
+export class RunForwarder {
+  readonly identities: IdentitySource;
+  /** Runs the commands of peers. Until the Redis listener provides it, they are declined. */
+  executor: FrameExecutor | undefined;
+  readonly #node: DataNode;
+  #unsent: Frame[] = [];
+  readonly #awaited = new Set<Frame>();
+  /** Commands that wait for each node, so that a stalled one cannot use up the others' limit. */
+  readonly #inFlight = new Map<NodeId, number>();
+  #mapSeen: ShardMap | undefined;
+
+  constructor(node: DataNode) {
+    this.#node = node;
+    this.identities = new IdentitySource(clientId(`commands-${node.bootId}`));
+    node.calls.serve("runs", ({ payload, reply }) => reply(serveFrame(this.executor, payload)));
+    node.calls.serve("data-commands", ({ reply }) => reply(olderFrameDeclined));
+    node.onProgress(() => this.#followMap());
+  }
+
+  get isAvailable(): boolean {
+    return this.#node.state.clusterVersion >= runsSince && !this.#node.isCutOff();
+  }
+
+  /** The slot's shard, if its primary is another node that takes runs. */
+  targetOf(slot: Slot): Shard | undefined {
+    const { self } = this.#node;
+    const { shards, slotTable, nodes } = this.#node.map();
+    const shard = shards[slotTable[slot] ?? -1];
+    const to = shard?.primary?.node;
+    if (to === undefined || to === self) return undefined;
+    // A declined command costs a round trip, which is too expensive between regions.
+    if (nodes.get(to)?.region !== nodes.get(self)?.region) return undefined;
+    return (this.#inFlight.get(to) ?? 0) < limits.peerCallsMax ? shard : undefined;
+  }
+
+  /** Calls the run's `ended` once, in a later callback. */
+  send(run: Run): void {
+    run.awaited = run.commands.length;
+    for (const command of run.commands) {
+      const frame = this.#frameFor(command.shard.primary?.node as NodeId, run);
+      if (!command.isRead) command.requestSeq = this.identities.nextSeq();
+      frame.commands.push(command);
+      frame.bytes += command.end - command.at;
+    }
+  }
+
+  #frameFor(to: NodeId, run: Run): Frame {
+    const node = this.#node;
+    const unsent = this.#unsent;
+    for (let at = unsent.length - 1; at >= 0; at--) {
+      const frame = unsent[at] as Frame;
+      if (frame.to !== to) continue;
+      const last = (frame.commands[frame.commands.length - 1] as RemoteCommand).run;
+      if (last === run) return frame;
+      if (last.namespace !== run.namespace || last.version !== run.version) continue;
+      const hasRoom = frame.commands.length < frameMax.commands && frame.bytes < frameMax.bytes;
+      if (hasRoom && frame.map === node.map()) return frame;
+      break;
+    }
+    const frame = { to, map: node.map(), begun: node.clock.now(), commands: [], bytes: 0 };
+    if (unsent.push(frame) === 1) node.timers.soon(this.#sendAll);
+    return frame;
+  }
+
+  readonly #sendAll = (): void => {
+    const frames = this.#unsent;
+    this.#unsent = [];
+    for (const frame of frames) this.#call(frame);
+  };
+
+  #call(frame: Frame): void {
+    const { calls, metrics } = this.#node;
+    const { to, begun, commands } = frame;
+    const payload = encodeFrame(commands, this.identities);
+    const deadline = after(begun, limits.defaultDeadlineMs);
+    this.#awaited.add(frame);
+    this.#inFlight.set(to, (this.#inFlight.get(to) ?? 0) + commands.length);
+    metrics.count("holdfast_forwards_total", commands.length);
+    const onResend = (): void => this.#end(frame, "unknown");
+    const decode = (response: Uint8Array): boolean => decodeResponse(response, commands);
+    calls.call({ to, method: "runs", payload, deadline, decode, onResend }, (outcome) => {
+      if (outcome.kind === "answered") this.#end(frame, outcome.answer ? "answered" : "unknown");
+      else this.#end(frame, outcome.kind === "unsent" ? "declined" : "timed-out");
+    });
+  }
+
+  /** After a failover, commands need not wait for the former primary. */
+  #followMap(): void {
+    const map = this.#node.map();
+    if (map === this.#mapSeen) return;
+    this.#mapSeen = map;
+    const hasMoved = ({ shard }: RemoteCommand): boolean =>
+      map.shards[shard.id]?.epoch !== shard.epoch;
+    for (const frame of this.#awaited)
+      if (frame.commands.some(hasMoved)) this.#end(frame, "unknown");
+  }
+
+  #end(frame: Frame, outcome: RemoteCommand["outcome"]): void {
+    if (!this.#awaited.delete(frame)) return;
+    const { to, commands, begun } = frame;
+    const ms = this.#node.clock.now() - begun;
+    this.#inFlight.set(to, (this.#inFlight.get(to) ?? 0) - commands.length);
+    for (const command of commands) {
+      // ⚑ unanswered-command-keeps-identity
+      const mayHaveRun = !command.isRead;
+      if (outcome === "unknown") command.outcome = mayHaveRun ? "unknown" : "declined";
+      else if (outcome !== "answered") command.outcome = outcome;
+      if (command.outcome !== "unknown") this.identities.conclude(command.requestSeq);
+      if (--command.run.awaited === 0) command.run.ended(ms);
+    }
+    // A late response must change nothing, and the Set's discarded tables still reference the
+    // frame.
+    commands.length = 0;
+  }
+}

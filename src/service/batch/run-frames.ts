@@ -1,0 +1,159 @@
+// The wire format of forwarded runs, and the receiver's side of that call (PROTOCOL §16). Requests
+// and replies stay RESP bytes, which the sender neither decodes nor encodes. Hot path: bench:mix.
+//
+//   request:  namespace | RESP version | client | acked up to | (slot | epoch | number | request)*
+//   response: replies | (length | sequence)*, where length 0 means that the command had no effect
+//
+// An empty response means that the lease ended during the batch.
+
+import { DecodeError, Reader, Writer } from "../../base/binary.js";
+import { emptyView, viewOf } from "../../base/byte-ranges.js";
+import { emptyBytes, InternedTexts, utf8 } from "../../base/bytes.js";
+import { checkIdentity } from "../../cache/write/request-check.js";
+import type { IdentitySource } from "../../model/identity-source.js";
+import type { ClientId, Sequence, Slot } from "../../model/ids.js";
+import { noSequence } from "../../model/sequence.js";
+import type { Shard } from "../../model/shard-map.js";
+import { ReplyWriter, type RespVersion } from "../../resp/reply-writer.js";
+
+/** Bytes of replies after which the remaining commands of a frame are declined. */
+const responseBytesMax = 1024 * 1024;
+const getHead = viewOf(utf8("*2\r\n$3\r\nGET\r\n"));
+const names = new InternedTexts();
+const replies = new ReplyWriter();
+
+/** Consecutive commands of one connection. */
+export type Run = {
+  readonly namespace: string;
+  readonly version: RespVersion;
+  /** Their requests. */
+  readonly input: DataView;
+  /** Those for other nodes, and how many of them have no outcome yet. */
+  readonly commands: readonly RemoteCommand[];
+  awaited: number;
+  /** @param ms how long its last frame took */
+  ended(ms: number): void;
+};
+
+export class RemoteCommand {
+  readonly run: Run;
+  readonly shard: Shard;
+  readonly slot: Slot;
+  isRead = true;
+  /** Its request in the run's input; with `isKey`, only the bulk string of a key to get. */
+  at = 0;
+  end = 0;
+  isKey = false;
+  /** A write's number. After an `unknown` outcome, repeat it with that, and then conclude it. */
+  requestSeq = 0;
+  /** `declined` = it has had no effect. */
+  outcome: "answered" | "declined" | "unknown" | "timed-out" = "declined";
+  reply = emptyView;
+  replyAt = 0;
+  replyLength = 0;
+  /** Of its record; `noSequence` = it has none. */
+  sequence: Sequence = noSequence;
+
+  constructor(run: Run, shard: Shard, slot: Slot) {
+    this.run = run;
+    this.shard = shard;
+    this.slot = slot;
+  }
+}
+
+/** The current command of a received frame. Positions refer to `view`. */
+export type ReceivedCommand = {
+  readonly view: DataView;
+  readonly clientId: ClientId;
+  readonly clientAt: number;
+  readonly clientEnd: number;
+  readonly ackedUpTo: number;
+  requestSeq: number;
+  epoch: number;
+  at: number;
+  end: number;
+};
+
+export type FrameExecutor = {
+  /** Begins a batch. False = none of its commands can run. */
+  begin(namespace: string): boolean;
+  /** Writes the reply and returns its record's sequence. undefined = it has had no effect. */
+  serve(command: ReceivedCommand, replies: ReplyWriter): Sequence | undefined;
+  /** False = the lease has ended, so no reply may leave. */
+  end(): boolean;
+};
+
+/** The commands must share their namespace and RESP version. */
+export function encodeFrame(commands: readonly RemoteCommand[], from: IdentitySource): Uint8Array {
+  const { namespace, version } = (commands[0] as RemoteCommand).run;
+  const frame = new Writer().string(namespace).u8(version);
+  frame.string(from.clientId).varint(from.ackedUpTo);
+  for (const { run, slot, shard, requestSeq, isKey, at, end } of commands) {
+    const headBytes = isKey ? getHead.byteLength : 0;
+    frame.varint(slot).varint(shard.epoch).varint(requestSeq);
+    frame.varint(headBytes + end - at);
+    frame.range(getHead, 0, headBytes).range(run.input, at, end);
+  }
+  return frame.finishPooled();
+}
+
+/** Runs a frame and returns its response. @throws {DecodeError} when it is malformed */
+export function serveFrame(executor: FrameExecutor | undefined, payload: Uint8Array): Uint8Array {
+  const reader = new Reader(payload);
+  const namespace = reader.repeatedText(names);
+  replies.cut(0);
+  replies.version = reader.u8() === 3 ? 3 : 2;
+  const command = senderOf(reader, viewOf(payload));
+  const outcomes = new Writer();
+  const isServing = executor?.begin(namespace) === true;
+  let declinedSlots: Set<number> | undefined;
+  while (reader.remaining > 0) {
+    const slot = reader.varint();
+    command.epoch = reader.varint();
+    command.requestSeq = reader.varint();
+    command.end = reader.count() + reader.offset;
+    command.at = reader.offset;
+    reader.skipTo(command.end);
+    const before = replies.length;
+    // ⚑ decline-ends-its-slot
+    const isNext = declinedSlots?.has(slot) !== true;
+    const mayRun = isServing && isNext && before < responseBytesMax;
+    const sequence = mayRun ? executor.serve(command, replies) : undefined;
+    if (sequence === undefined) declinedSlots = (declinedSlots ?? new Set<number>()).add(slot);
+    outcomes.varint(replies.length - before).varint(sequence ?? noSequence);
+  }
+  if (executor?.end() === false) return emptyBytes;
+  const tail = outcomes.finishPooled();
+  return new Writer().bytes(replies.takeFrom(0)).raw(tail).finishPooled();
+}
+
+function senderOf(reader: Reader, view: DataView): ReceivedCommand {
+  const clientId = reader.repeatedText(names) as ClientId;
+  // A node's ID is ASCII.
+  const [clientAt, clientEnd] = [reader.offset - clientId.length, reader.offset];
+  const ackedUpTo = reader.varint();
+  const malformed = checkIdentity({ clientId, requestSeq: ackedUpTo + 1, ackedUpTo });
+  if (malformed !== undefined) throw new DecodeError(malformed.message);
+  return { view, clientId, clientAt, clientEnd, ackedUpTo, requestSeq: 0, epoch: 0, at: 0, end: 0 };
+}
+
+/**
+ * Gives the commands their outcomes. False = these are unknown.
+ * @throws {DecodeError} when the response is malformed
+ */
+export function decodeResponse(response: Uint8Array, commands: readonly RemoteCommand[]): boolean {
+  if (response.length === 0) return false;
+  const reader = new Reader(response);
+  const view = viewOf(reader.bytes());
+  let at = 0;
+  for (const command of commands) {
+    command.reply = view;
+    command.replyAt = at;
+    command.replyLength = reader.varint();
+    command.sequence = reader.varint() as Sequence;
+    command.outcome = command.replyLength === 0 ? "declined" : "answered";
+    at += command.replyLength;
+  }
+  if (at > view.byteLength) throw new DecodeError("a run's replies are incomplete");
+  return true;
+}

@@ -1,0 +1,133 @@
+// Commands for other primaries travel as runs, and keep their order when some are declined or lost.
+
+import { connect as dial } from "node:net";
+import { afterAll, afterEach, beforeAll, beforeEach, expect, it, vi } from "vitest";
+import { TurnShare } from "../../src/api/admission/turn-share.js";
+import { BatchExecutor } from "../../src/api/resp/batch/batch-executor.js";
+import { Backoff } from "../../src/api/resp/batch/operation.js";
+import { RepliesDue } from "../../src/api/resp/replies-due.js";
+import { utf8 } from "../../src/base/bytes.js";
+import { Random } from "../../src/base/random.js";
+import { slotOf } from "../../src/model/slot.js";
+import { connect } from "../../src/sdk/index.js";
+import { eventually } from "../eventually.js";
+import { PlainClient, type Request } from "./plain-client.js";
+import { type RedisNode, startRedisNode } from "./redis-node.js";
+
+let first: RedisNode;
+let proxy: RedisNode;
+/** Keys of different slots, by where their primary is. */
+let local: string[];
+let remote: string[];
+
+beforeAll(async () => {
+  first = await startRedisNode();
+  await using cache = await connect({ endpoints: [first.endpoint] });
+  await cache.admin.setCluster({ auto_balance: "off" });
+  proxy = await startRedisNode({ id: "n2", join: first.endpoint });
+  const { node } = proxy.running;
+  await eventually(() => {
+    for (const { inSync } of node.state.shards) expect(inSync).toHaveLength(2);
+  });
+  await eventually(() => cache.admin.failover({ shard: 0, to: "n2" }));
+  await eventually(() => expect(node.shard(0 as never)?.mayServe()).toBe(true));
+  const { shards, slotTable } = node.map();
+  const keys = Array.from({ length: 400 }, (_, at) => `key:${at}`);
+  const keysOn = (id: string) =>
+    keys.filter((key) => shards[slotTable[slotOf(utf8(key))] ?? 0]?.primary?.node === id);
+  [local, remote] = [keysOn("n2"), keysOn("n1")];
+});
+beforeEach(() => {
+  vi.spyOn(TurnShare.prototype, "isSpent", "get").mockReturnValue(false);
+  vi.spyOn(Backoff.prototype, "admits").mockReturnValue(true);
+});
+afterEach(() => void vi.restoreAllMocks());
+afterAll(async () => {
+  await proxy[Symbol.asyncDispose]();
+  await first[Symbol.asyncDispose]();
+});
+
+const open = (node = proxy) => new PlainClient(dial(node.proxy, "127.0.0.1"));
+
+function interceptRuns(fateOf: () => "answered" | "lost" | "timed-out") {
+  const { calls } = proxy.running.node;
+  const call = calls.call.bind(calls);
+  vi.spyOn(calls, "call").mockImplementation((question, done) => {
+    const fate = question.method === "runs" ? fateOf() : "answered";
+    call(question, (outcome) => {
+      if (fate === "lost") question.onResend?.("lost");
+      else done(fate === "answered" ? outcome : { kind: fate });
+    });
+  });
+}
+
+it("uses one frame and one pending reply for a pipeline", async () => {
+  using client = open();
+  await client.call("CONFIG", "SET", "slowlog-log-slower-than", -1);
+  const keys = [...remote.slice(0, 20), ...local.slice(0, 5)].sort();
+  const frames = vi.fn(() => "answered" as const);
+  interceptRuns(frames);
+  const pending = vi.spyOn(RepliesDue.prototype, "complete");
+  // A node whose lease is about to end serves no batches.
+  await eventually(async () => {
+    for (const counter of [frames, pending]) counter.mockClear();
+    const sets = keys.map((key) => ["SET", key, key]);
+    const replies = await client.pipeline([...sets, ["MGET", ...keys], ["STRLEN", "absent"]]);
+    expect(replies).toEqual([...keys.map(() => "OK"), keys, 0]);
+    expect([frames.mock.calls.length, pending.mock.calls.length]).toEqual([1, 1]);
+  });
+});
+
+it("fails only the commands that have timed out", async () => {
+  using client = open();
+  const [here = "", there = ""] = [local[0], remote[0]];
+  interceptRuns(() => "timed-out");
+  await eventually(async () => {
+    const replies = await client.pipeline([
+      ["SET", there, 1],
+      ["SET", here, 2],
+      ["MGET", here, there],
+      ["GET", here],
+    ]);
+    const codes = replies.map((reply) => String(reply).split(" ")[0]);
+    expect(codes).toEqual(["-INDETERMINATE", "OK", "-CLUSTERDOWN", "2"]);
+  });
+});
+
+it.each([2, 3])("has serial results under declines and losses in RESP%i", async (version) => {
+  const random = new Random(version);
+  const keys = [...local.slice(0, 2), ...remote.slice(0, 4), `{${remote[0]}}same`];
+  const key = () => random.pick(keys);
+  const requests = Array.from({ length: 600 }, (_, at) =>
+    random.pick<Request>([
+      ["GET", key()],
+      ["SET", key(), at],
+      ["INCR", key()],
+      ["APPEND", key(), 1],
+      ["MGET", key(), key(), key()],
+      random.pick<Request>([
+        ["DEL", key()],
+        ["RPUSH", key(), at],
+        ["MSET", key(), at, key(), 0],
+        ["EXISTS", key(), key()],
+      ]),
+    ]),
+  );
+  const run = async (node: RedisNode, depth: number) => {
+    using client = open(node);
+    await client.pipeline([["HELLO", version], ["FLUSHDB"]]);
+    const replies = [];
+    for (let at = 0; at < requests.length; at += depth) {
+      replies.push(...(await client.pipeline(requests.slice(at, at + depth))));
+    }
+    return replies;
+  };
+  const expected = await run(first, 1);
+  interceptRuns(() => (random.chance(0.3) ? "lost" : "answered"));
+  const { serve } = BatchExecutor.prototype;
+  function serveMost(this: BatchExecutor, ...args: Parameters<typeof serve>) {
+    return random.chance(0.15) ? undefined : serve.apply(this, args);
+  }
+  vi.spyOn(BatchExecutor.prototype, "serve").mockImplementation(serveMost);
+  expect(await run(proxy, 8)).toEqual(expected);
+});
