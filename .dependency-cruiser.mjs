@@ -14,6 +14,8 @@ const pure = {
   compat: ["model", "base"],
   cache: ["compat", "model", "base"],
   resp: ["ports", "model", "base"],
+  // Near caches and CLIENT TRACKING follow invalidations in the same way.
+  near: ["gen", "model", "base"],
   changes: ["model", "base"],
   ports: ["model", "base"],
   driver: ["compat", "raft", "control", "replication", "cache", "resp", "ports", "model", "base"],
@@ -40,8 +42,7 @@ const worldly = {
     "src/gen",
   ],
   "src/api": [
-    // CLIENT TRACKING follows invalidations as a near cache does.
-    "src/sdk/near/(?:invalidation-follower|near-stream|near-table|shard-positions)",
+    "src/near",
     "src/cache/footprint",
     "src/redis",
     "src/service",
@@ -86,6 +87,7 @@ const worldly = {
   // The page runs in browsers. Of the server it knows the types of what is sent.
   "src/console": ["src/api/console/view"],
   "src/sdk": [
+    "src/near",
     "src/stream",
     "src/tls",
     "src/compat",

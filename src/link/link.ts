@@ -12,10 +12,10 @@ import { CacheError, type ErrorCode } from "../model/cache-error.js";
 import type { ShardId } from "../model/ids.js";
 import type { Heartbeat, HeartbeatReply } from "../model/links.js";
 import type { SlotRange } from "../model/shard-map.js";
+import type { NearShard } from "../near/near-shard.js";
+import type { NearNews } from "../near/near-table.js";
+import { type SavedPositions, ShardPositions } from "../near/shard-positions.js";
 import { type FeedSource, InvalidationFeed } from "../sdk/near/invalidation-feed.js";
-import type { NearShard } from "../sdk/near/near-shard.js";
-import type { NearNews } from "../sdk/near/near-table.js";
-import { type SavedPositions, ShardPositions } from "../sdk/near/shard-positions.js";
 
 /** Each operation calls `done` once, later, and has its own deadline. */
 export type LinkPorts = {

@@ -1,10 +1,10 @@
 // Turns the cluster's invalidation events into tags to purge. It subscribes as a near cache does,
 // but acknowledges an invalidation only after the CDNs and proxies have purged it.
 
+import type { NearShard } from "../near/near-shard.js";
+import type { NearNews } from "../near/near-table.js";
+import type { SavedPositions } from "../near/shard-positions.js";
 import { type FeedSource, InvalidationFeed } from "../sdk/near/invalidation-feed.js";
-import type { NearShard } from "../sdk/near/near-shard.js";
-import type { NearNews } from "../sdk/near/near-table.js";
-import type { SavedPositions } from "../sdk/near/shard-positions.js";
 import { queriesName } from "../sdk/query-board.js";
 
 export type PurgeFeedParts = {

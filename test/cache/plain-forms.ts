@@ -1,10 +1,10 @@
 // Requests and records in the form in which the engine's short cuts take them.
 
-import { fillPlainSet } from "../../jepsen-like/world/sim/fast-path.js";
 import { viewOf } from "../../src/base/byte-ranges.js";
+import { concatBytes, utf8 } from "../../src/base/bytes.js";
 import type { DataRecord } from "../../src/model/data-record.js";
 import type { NamespaceId, Sequence, ShardTime } from "../../src/model/ids.js";
-import { PlainItem } from "../../src/model/plain-item.js";
+import { noClient, PlainItem } from "../../src/model/plain-item.js";
 import type {
   EvaluationContext,
   MutationRequest,
@@ -45,4 +45,26 @@ export function readPlainly(
   const item = Object.assign(new PlainItem(), { namespace, time });
   item.point(viewOf(key), 0, key.length);
   return store.readPlain(item, out) ? out.isHit : store.read(namespace, key, time, out);
+}
+
+/** Fills the item with a set. False = it has a rare field, or is another request. */
+function fillPlainSet(item: PlainItem, request: MutationRequest): boolean {
+  if (request.kind !== "set") return false;
+  const { key, value, condition, tags, graceMs, loadStamp, identity } = request;
+  if (condition.kind !== "none") return false;
+  if (graceMs !== undefined || loadStamp !== undefined) return false;
+  const frame = concatBytes([key, value, utf8(identity?.clientId ?? "")]);
+  item.point(viewOf(frame), 0, key.length);
+  item.valueAt = key.length;
+  item.valueEnd = key.length + value.length;
+  item.tags = tags;
+  item.ttl = request.ttl;
+  item.ttlJitterPct = request.ttlJitterPct;
+  item.writeConcern = request.writeConcern;
+  item.clientId = identity?.clientId ?? noClient;
+  item.clientAt = item.valueEnd;
+  item.clientEnd = frame.length;
+  item.requestSeq = identity?.requestSeq ?? 0;
+  item.ackedUpTo = identity?.ackedUpTo ?? 0;
+  return true;
 }

@@ -132,6 +132,56 @@ it.each(Object.keys(families))("%s commands cause equal keyspace events", async 
   }
 });
 
+it.each(Object.keys(families))("%s commands invalidate the same tracked keys", async (group) => {
+  const commands = commandsOf(group);
+  let expected: unknown;
+  for (const node of nodes) {
+    using client = open(node);
+    for (const mode of modes) {
+      await client.call("FLUSHDB");
+      using tracker = open(nodes[0] as RedisNode);
+      await tracker.pipeline([
+        ["HELLO", 3],
+        ["CLIENT", "TRACKING", "ON", "BCAST"],
+      ]);
+      await run(node, mode, commands);
+      // It returns once all earlier changes have been delivered.
+      using barrier = open(nodes[0] as RedisNode);
+      await barrier.pipeline([
+        ["HELLO", 3],
+        ["CLIENT", "TRACKING", "ON"],
+      ]);
+      await tracker.call("ECHO", "done");
+      const keys = new Set(tracker.pushed.flatMap((push) => (push as unknown[])[1]));
+      // A stalled machine makes the node invalidate everything.
+      if (keys.has(null)) continue;
+      expected ??= keys;
+      expect(keys, `${mode} on ${node.running.node.self}`).toEqual(expected);
+    }
+  }
+  expect(expected).not.toEqual(new Set());
+});
+
+it.each(Object.keys(families))("%s commands have equal command statistics", async (group) => {
+  const commands = commandsOf(group);
+  let expected: unknown;
+  for (const node of nodes) {
+    using client = open(node);
+    for (const mode of ["alone", "pipelined"] as const) {
+      await client.pipeline([["FLUSHDB"], ["CONFIG", "RESETSTAT"]]);
+      await run(node, mode, commands);
+      const text = String(await client.call("INFO", "commandstats", "errorstats"));
+      const counters = text
+        .replace(/usec\w*=[\d.]+/g, "")
+        .split("\r\n")
+        .sort();
+      expected ??= counters;
+      expect(counters, `${mode} on ${node.running.node.self}`).toEqual(expected);
+    }
+  }
+  expect(String(expected)).toContain("cmdstat_");
+});
+
 it("runs writes in batches while nobody subscribes to keyspace events", async () => {
   using client = open(nodesOf("quiet")[0]);
   const steps = vi.spyOn(Data.prototype, "step");

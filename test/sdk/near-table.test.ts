@@ -5,9 +5,9 @@ import { utf8 } from "../../src/base/bytes.js";
 import { epoch, sequence, shardId, slot } from "../../src/model/ids.js";
 import { firstSequence } from "../../src/model/sequence.js";
 import { slotOf } from "../../src/model/slot.js";
-import type { NearNamespace } from "../../src/sdk/near/near-namespace.js";
-import type { NearShard } from "../../src/sdk/near/near-shard.js";
-import { type NearNews, type NearRead, NearTable } from "../../src/sdk/near/near-table.js";
+import type { NearNamespace } from "../../src/near/near-namespace.js";
+import type { NearShard } from "../../src/near/near-shard.js";
+import { type NearNews, type NearRead, NearTable } from "../../src/near/near-table.js";
 
 const allSlots = { lo: slot(0), hi: slot(16_383) };
 const codec = {};

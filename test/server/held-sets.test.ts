@@ -10,6 +10,7 @@ function waiting() {
   const meter = new MeteredRequests("session", "set", "default");
   const replies = new HeldReplies();
   const sets = new HeldSets({
+    soon: process.nextTick,
     now: () => instant(10),
     stored: (tag, version) => answers.push([tag, version]),
     failed: (tag, { code }) => answers.push([tag, code]),

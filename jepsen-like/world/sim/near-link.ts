@@ -11,7 +11,7 @@ import {
 import type { Random } from "../../../src/base/random.js";
 import { cache } from "../../../src/gen/messages.js";
 import { type NodeId, nodeId } from "../../../src/model/ids.js";
-import type { NearConnect } from "../../../src/sdk/near/invalidation-follower.js";
+import type { NearConnect } from "../../../src/near/invalidation-follower.js";
 import type { Facts } from "./facts.js";
 import type { Scheduler } from "./scheduler.js";
 import type { SimDoor } from "./sim-listener.js";

@@ -10,9 +10,9 @@ import type { NodeId } from "../../../src/model/ids.js";
 import type { ShardMap } from "../../../src/model/shard-map.js";
 import type { ReceiptPart } from "../../../src/service/invalidation/receipt-part.js";
 import type { SeenNamespace } from "../../admin-history.js";
-import { runPlain } from "./fast-path.js";
 import type { Scheduler } from "./scheduler.js";
 import type { RunningNode, SimNode } from "./sim-node.js";
+import { SessionRequests } from "./sim-session.js";
 
 /** The result of one attempt, as the client sees it. */
 export type Attempt =
@@ -72,6 +72,7 @@ export class SimDoor {
   readonly #observer: AnswerObserver;
   readonly #cut = new Set<NodeId>();
   readonly #open = new Map<NodeId, Set<() => void>>();
+  readonly #requests = new WeakMap<RunningNode, SessionRequests>();
   #invalidations = 0;
 
   constructor(options: {
@@ -161,9 +162,9 @@ export class SimDoor {
           if (executed.ok) respond({ kind: "reply", reply: executed.reply });
           else respond({ kind: "error", error: executed.error });
         };
-        const call = { self: running.driver.self, epoch, deadline, respond: answer };
-        if (runPlain(running.plain, request, call)) return;
-        running.cache.execute(
+        const requests = this.#requests.get(running) ?? new SessionRequests(running);
+        this.#requests.set(running, requests);
+        requests.execute(
           request,
           { deadline, mayForward: true, epoch, mayTakeLong: request.kind === "step" },
           answer,

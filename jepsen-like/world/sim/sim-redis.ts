@@ -16,6 +16,7 @@ import type {
 } from "../../protocols/ports.js";
 import { respDecoder } from "../../protocols/resp-decoder.js";
 import type { AsyncRuntime } from "./async-runtime.js";
+import { SessionClient } from "./session-client.js";
 import type { SimCluster } from "./sim-cluster.js";
 import type { RunningNode } from "./sim-node.js";
 
@@ -25,7 +26,7 @@ const chunkBytes = 64 * 1024;
 type Served = { readonly listener: RedisListener; readonly sockets: Set<SimSocket> };
 
 export class SimRedis implements Network {
-  readonly protocols: readonly Protocol[] = ["proxy", "cluster"];
+  readonly protocols: readonly Protocol[] = ["proxy", "cluster", "session"];
   readonly nodes: readonly string[];
   readonly #cluster: SimCluster;
   readonly #served = new Map<string, Served>();
@@ -50,7 +51,9 @@ export class SimRedis implements Network {
     return address.split(":")[0];
   }
 
-  connect({ node, protocol }: Target, events: ConnectionEvents): Connection {
+  connect(target: Target, events: ConnectionEvents): Connection {
+    const { node, protocol } = target;
+    if (protocol === "session") return new SessionClient(this.#cluster, target, events);
     const { scheduler, nodes, random } = this.#cluster;
     const running = nodes.get(node as NodeId)?.running;
     const served = this.#served.get(node);

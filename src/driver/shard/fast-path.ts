@@ -3,7 +3,7 @@
 
 import type { Instant } from "../../base/time.js";
 import type { DataRecord } from "../../model/data-record.js";
-import type { ShardId, ShardTime } from "../../model/ids.js";
+import type { Sequence, ShardId, ShardTime } from "../../model/ids.js";
 import type { PlainItem } from "../../model/plain-item.js";
 import type { Eviction, ReadResult, ShardStore } from "../../model/shard-store.js";
 import type { Replica } from "../../replication/replica.js";
@@ -24,6 +24,7 @@ type ShardFastPathParts = {
   readonly links: LinkRecords;
   readonly driver: { readonly hasBlockedClients: boolean };
   readonly mayServe: () => boolean;
+  readonly append: (records: readonly DataRecord[], now: Instant) => Sequence;
 };
 
 export type BatchChange = "set" | "touch" | "delete";

@@ -164,6 +164,7 @@ export class ShardDriver {
       store,
       replica,
       mayServe: () => this.mayServe() && this.#gate.isOpen(this.#record),
+      append,
     });
   }
 

@@ -11,10 +11,9 @@ import {
   mapVersion,
   type NodeId,
   shardId,
-  slot,
 } from "../../model/ids.js";
-import type { Member, NodeAddress, NodeState, SlotRange } from "../../model/shard-map.js";
-import { slotCount } from "../../model/slot.js";
+import type { Member, NodeAddress, NodeState } from "../../model/shard-map.js";
+import { slotRangeOf } from "../../near/slot-range.js";
 import { noRules, rulesAfter } from "./namespace-rules.js";
 import { noPolicies, policiesAfter } from "./read-policy.js";
 import { type ClusterMap, clusterMapOf, mapWithShards, type ShardView } from "./shard-view.js";
@@ -51,14 +50,6 @@ export function shardViewOf(record: cache.v1.ShardRecord.$Properties): ShardView
     ...(record.mergedThrough ? { mergedThrough: record.mergedThrough } : {}),
     primaryAddress: record.primaryAddress ?? "",
   };
-}
-
-/** @throws {CacheError} INTERNAL when the range is malformed */
-export function slotRangeOf(range: cache.v1.SlotRange.$Properties | null | undefined): SlotRange {
-  const lo = range?.lo ?? 0;
-  const hi = range?.hi ?? 0;
-  if (lo > hi || hi >= slotCount) throw malformed(`slot range ${lo}–${hi}`);
-  return { lo: slot(lo), hi: slot(hi) };
 }
 
 /** @throws {CacheError} INTERNAL when the node's id is malformed */

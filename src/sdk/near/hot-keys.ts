@@ -4,9 +4,9 @@
 
 import type { cache } from "../../gen/messages.js";
 import type { Slot } from "../../model/ids.js";
+import { nameOf } from "../../near/near-table.js";
 import type { ShardView } from "../map/shard-view.js";
 import type { NearCache } from "./near-cache.js";
-import { nameOf } from "./near-table.js";
 
 type Key = string | Uint8Array;
 

@@ -2,12 +2,12 @@
 // purge` and `holdfast link`. It has no timer or socket of its own, so the simulator runs it too.
 
 import type { cache } from "../../gen/messages.js";
+import { InvalidationFollower, type NearConnect } from "../../near/invalidation-follower.js";
+import type { NearShard } from "../../near/near-shard.js";
+import type { NearNews } from "../../near/near-table.js";
+import { type SavedPositions, ShardPositions } from "../../near/shard-positions.js";
 import { primaryAddressIn } from "../map/router.js";
-import type { ClusterMap } from "../map/shard-view.js";
-import { InvalidationFollower, type NearConnect } from "./invalidation-follower.js";
-import type { NearShard } from "./near-shard.js";
-import type { NearNews } from "./near-table.js";
-import { type SavedPositions, ShardPositions } from "./shard-positions.js";
+import type { ClusterMap, ShardView } from "../map/shard-view.js";
 
 /** The cluster that a feed follows. */
 export type FeedSource = {
@@ -36,7 +36,7 @@ const silenceMsMax = 10_000;
 
 export class InvalidationFeed {
   readonly positions: ShardPositions;
-  readonly #follower: InvalidationFollower;
+  readonly #follower: InvalidationFollower<ShardView>;
 
   constructor({ source, greeting, positions: saved, apply, replaced, flushed }: FeedParts) {
     const positions = new ShardPositions(source.map, saved);
@@ -93,7 +93,7 @@ export class InvalidationFeed {
   }
 
   /** See {@link InvalidationFollower.send}. */
-  send(...requestFor: Parameters<InvalidationFollower["send"]>): void {
+  send(...requestFor: Parameters<InvalidationFollower<ShardView>["send"]>): void {
     this.#follower.send(...requestFor);
   }
 

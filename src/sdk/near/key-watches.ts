@@ -3,16 +3,17 @@
 
 import { bytesEqual } from "../../base/bytes.js";
 import { slotOf } from "../../model/slot.js";
+import { type FollowerParts, InvalidationFollower } from "../../near/invalidation-follower.js";
+import { NearTable } from "../../near/near-table.js";
 import { keyBytes } from "../item-fields.js";
-import { type FollowerParts, InvalidationFollower } from "./invalidation-follower.js";
-import { NearTable } from "./near-table.js";
+import type { ShardView } from "../map/shard-view.js";
 
-export type KeyWatchParts = Pick<FollowerParts, "router" | "connect" | "now"> & {
+export type KeyWatchParts = Pick<FollowerParts<ShardView>, "router" | "connect" | "now"> & {
   readonly clientId: string;
 };
 
 type Watch = {
-  readonly follower: InvalidationFollower;
+  readonly follower: InvalidationFollower<ShardView>;
   readonly waiters: Set<() => void>;
   readonly idle: NodeJS.Timeout;
 };

@@ -1,10 +1,11 @@
 // The near cache: values cached in the client's process, kept coherent by invalidation streams. It
 // subscribes to each shard at the primary named in the shard map.
 
-import { type FollowerParts, InvalidationFollower } from "./invalidation-follower.js";
-import type { NearItem } from "./near-item.js";
-import type { NearNamespace } from "./near-namespace.js";
-import { NearTable } from "./near-table.js";
+import { type FollowerParts, InvalidationFollower } from "../../near/invalidation-follower.js";
+import type { NearItem } from "../../near/near-item.js";
+import type { NearNamespace } from "../../near/near-namespace.js";
+import { NearTable } from "../../near/near-table.js";
+import type { ShardView } from "../map/shard-view.js";
 
 export type NearSettings = {
   readonly maxBytes: number;
@@ -13,7 +14,10 @@ export type NearSettings = {
   readonly namespaces: readonly string[];
 };
 
-export type NearCacheParts = Pick<FollowerParts, "router" | "connect" | "follows" | "now"> & {
+export type NearCacheParts = Pick<
+  FollowerParts<ShardView>,
+  "router" | "connect" | "follows" | "now"
+> & {
   readonly settings: NearSettings;
   readonly clientId: string;
 };
@@ -41,7 +45,7 @@ export class NearCache {
   readonly table: NearTable;
   readonly #parts: NearCacheParts;
   /** undefined while it is paused. */
-  #follower: InvalidationFollower | undefined;
+  #follower: InvalidationFollower<ShardView> | undefined;
   #hits = 0;
   #misses = 0;
 

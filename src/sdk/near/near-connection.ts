@@ -3,10 +3,10 @@
 import type { Client, ServiceError } from "@grpc/grpc-js";
 import type { cache } from "../../gen/messages.js";
 import { invalidationServiceDefinition } from "../../gen/services.js";
+import type { NearConnect, NearConnection } from "../../near/invalidation-follower.js";
 import { isAccessError } from "../access-errors.js";
 import { errorOfCall } from "../call/call-failure.js";
 import type { ChannelPool } from "../call/channel-pool.js";
-import type { NearConnect, NearConnection } from "./invalidation-follower.js";
 
 /** `onEnd` may be called twice: with the failure, and without it. */
 export function subscribe(

@@ -4,15 +4,15 @@
 import { cache } from "../../gen/messages.js";
 import type { Slot } from "../../model/ids.js";
 import { slotOf } from "../../model/slot.js";
+import type { NearFields, NearItem } from "../../near/near-item.js";
+import type { NearNamespace } from "../../near/near-namespace.js";
+import { nameOf } from "../../near/near-table.js";
 import type { ReplyFrame } from "../../wire/reply-frames.js";
 import type { Codec } from "../codec.js";
 import type { Receipt } from "../receipt.js";
 import { isChangeable, StoredForm } from "../stored-form.js";
 import type { HotNamespace } from "./hot-keys.js";
 import type { NearCache } from "./near-cache.js";
-import type { NearFields, NearItem } from "./near-item.js";
-import type { NearNamespace } from "./near-namespace.js";
-import { nameOf } from "./near-table.js";
 
 const { Role } = cache.v1.ServedBy;
 

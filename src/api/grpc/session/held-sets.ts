@@ -10,6 +10,7 @@ import type { Sequence, ShardId } from "../../../model/ids.js";
 import type { MeteredRequests } from "../../../service/traffic/request-meter.js";
 
 export type HeldSetsParts = {
+  readonly soon: (work: () => void) => void;
   readonly now: () => Instant;
   /** @param achieved the copies that have it */
   readonly stored: (tag: number, version: Sequence, achieved: number) => void;
@@ -96,7 +97,7 @@ export class HeldSets implements Waiter {
   }
 
   #count(meter: MeteredRequests | undefined, since: Instant): void {
-    if (this.#uncounted === 0) process.nextTick(this.#tellMeter);
+    if (this.#uncounted === 0) this.#parts.soon(this.#tellMeter);
     else if (since !== this.#uncountedSince || meter !== this.#uncountedIn) this.#tellMeter();
     this.#uncountedSince = since;
     this.#uncountedIn = meter;

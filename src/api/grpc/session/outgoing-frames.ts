@@ -11,6 +11,7 @@ export type FrameParts = { readonly node: string; readonly mapVersion: () => num
 export class OutgoingFrames {
   readonly #stream: FrameStream;
   readonly #envelope: FrameParts;
+  readonly #soon: (work: () => void) => void;
   readonly #onSent: () => void;
   /** The frame that answers are written to. */
   results = new FrameWriter();
@@ -20,7 +21,13 @@ export class OutgoingFrames {
   #greeted = false;
 
   /** @param onSent called after a frame was sent, when there is room again */
-  constructor(stream: FrameStream, envelope: FrameParts, onSent: () => void) {
+  constructor(
+    stream: FrameStream,
+    envelope: FrameParts,
+    soon: (work: () => void) => void,
+    onSent: () => void,
+  ) {
+    this.#soon = soon;
     this.#stream = stream;
     this.#envelope = envelope;
     this.#onSent = onSent;
@@ -55,7 +62,7 @@ export class OutgoingFrames {
   sendSoon(): void {
     if (this.#busy || this.#scheduled) return;
     this.#scheduled = true;
-    process.nextTick(() => {
+    this.#soon(() => {
       this.#scheduled = false;
       this.send();
     });

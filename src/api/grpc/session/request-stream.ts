@@ -59,7 +59,9 @@ export type RequestStreamBackend = {
 type RequestStreamParts = {
   readonly context: CallContext;
   readonly backend: RequestStreamBackend;
-  readonly share: TurnShare;
+  readonly share: Pick<TurnShare, "isSpent" | "await">;
+  /** Runs work once the current callback has ended. */
+  readonly soon: (work: () => void) => void;
   readonly onClosed: () => void;
 };
 
@@ -93,7 +95,7 @@ export class RequestStream {
   readonly #caller: Caller;
   readonly #backend: RequestStreamBackend;
   readonly #connection: ClientConnection;
-  readonly #share: TurnShare;
+  readonly #share: RequestStreamParts["share"];
   readonly #out: OutgoingFrames;
   readonly #reader = new FrameReader();
   readonly #operation = new OperationFrame();
@@ -119,7 +121,7 @@ export class RequestStream {
   #ended = false;
 
   constructor(stream: FrameStream, caller: Caller, parts: RequestStreamParts) {
-    const { context, backend, share, onClosed } = parts;
+    const { context, backend, share, soon, onClosed } = parts;
     this.#share = share;
     this.#stream = stream;
     this.#context = context;
@@ -129,8 +131,9 @@ export class RequestStream {
     this.#connection = backend.connect();
     this.#leases = new HeldLeases(this.#connection);
     const envelope = { node: backend.self, mapVersion: () => backend.map().mapVersion };
-    this.#out = new OutgoingFrames(stream, envelope, () => this.#goOn());
+    this.#out = new OutgoingFrames(stream, envelope, soon, () => this.#goOn());
     this.#held = new HeldSets({
+      soon,
       now: () => context.clock.now(),
       stored: (tag, version, achieved) => {
         writeStored(this.#out.results, tag, resultStatus.stored, version, achieved);

@@ -22,6 +22,7 @@ export class RequestStreams {
     const requests: RequestStream = new RequestStream(stream, caller, {
       context: this.#context,
       backend: this.#backend,
+      soon: (work) => process.nextTick(work),
       share: this.#share,
       onClosed: () => this.#streams.delete(requests),
     });

@@ -5,11 +5,11 @@ import type { NodeId, ShardId, Slot } from "../../../model/ids.js";
 import { limits } from "../../../model/limits.js";
 import type { Shard, ShardMap } from "../../../model/shard-map.js";
 import { slotCount } from "../../../model/slot.js";
+import { InvalidationFollower } from "../../../near/invalidation-follower.js";
+import type { StreamResponse } from "../../../near/near-stream.js";
+import type { NearNews } from "../../../near/near-table.js";
+import { ShardPositions } from "../../../near/shard-positions.js";
 import type { Timer } from "../../../ports/timers.js";
-import { InvalidationFollower } from "../../../sdk/near/invalidation-follower.js";
-import type { StreamResponse } from "../../../sdk/near/near-stream.js";
-import type { NearNews } from "../../../sdk/near/near-table.js";
-import { ShardPositions } from "../../../sdk/near/shard-positions.js";
 import { PollConnection, type PollPorts } from "./poll-connection.js";
 
 export type ShardChanges = Pick<NearNews, "events"> & {

@@ -1,6 +1,6 @@
 // One entry of the near cache: its value, expiry, memory cost and eviction links.
 
-import type { Slot } from "../../model/ids.js";
+import type { Slot } from "../model/ids.js";
 
 /** The result of a read. */
 export type NearFields = {

@@ -1,9 +1,9 @@
 // The near cache's storage, with SIEVE eviction and without I/O or a clock. Invalidation events are
 // applied here, and `find` returns only values that are still valid. Hot path: bench:sdk.
 
-import { type Epoch, type Sequence, type ShardId, type Slot, shardId } from "../../model/ids.js";
-import type { SlotRange } from "../../model/shard-map.js";
-import { slotCount, slotOf, slotOfText } from "../../model/slot.js";
+import { type Epoch, type Sequence, type ShardId, type Slot, shardId } from "../model/ids.js";
+import type { SlotRange } from "../model/shard-map.js";
+import { slotCount, slotOf, slotOfText } from "../model/slot.js";
 import { type NearFields, NearItem } from "./near-item.js";
 import { NearNamespace } from "./near-namespace.js";
 import { NearShard } from "./near-shard.js";

@@ -1,8 +1,8 @@
 // The near cache's position in one shard's invalidation stream, and the time until which that
 // shard's cached values count as fresh.
 
-import type { Epoch, Sequence, ShardId } from "../../model/ids.js";
-import type { SlotRange } from "../../model/shard-map.js";
+import type { Epoch, Sequence, ShardId } from "../model/ids.js";
+import type { SlotRange } from "../model/shard-map.js";
 
 /** Writes that a failover lost. Items with versions between the two are invalid. */
 export type LostWrites = { readonly after: number; readonly before: number };

@@ -1,7 +1,7 @@
 // The log position in every shard, for consumers of invalidations that cache no items themselves.
 
-import { epoch, type ShardId, sequence, shardId } from "../../model/ids.js";
-import type { SlotRange } from "../../model/shard-map.js";
+import { epoch, type ShardId, sequence, shardId } from "../model/ids.js";
+import type { SlotRange } from "../model/shard-map.js";
 import type { FollowedShard } from "./invalidation-follower.js";
 import type { NearShard } from "./near-shard.js";
 import { type NearNews, NearTable } from "./near-table.js";

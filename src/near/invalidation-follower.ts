@@ -1,9 +1,9 @@
 // Keeps a subscription to every shard at its primary, across failovers, moves and broken streams.
 // The near cache, the CDN purger, the link worker and CLIENT TRACKING consume its events.
 
-import type { cache } from "../../gen/messages.js";
-import type { ShardId } from "../../model/ids.js";
-import type { ShardView } from "../map/shard-view.js";
+import type { cache } from "../gen/messages.js";
+import type { ShardId } from "../model/ids.js";
+import type { SlotRange } from "../model/shard-map.js";
 import type { NearShard } from "./near-shard.js";
 import { NearStream, type NearStreamParts, type StreamResponse } from "./near-stream.js";
 
@@ -22,9 +22,9 @@ export type NearConnect = (
   },
 ) => NearConnection;
 
-export type FollowedShard = Pick<ShardView, "id" | "slots">;
+export type FollowedShard = { readonly id: ShardId; readonly slots: SlotRange };
 
-export type FollowerParts<View = ShardView> = Omit<NearStreamParts, "send" | "now"> & {
+export type FollowerParts<View> = Omit<NearStreamParts, "send" | "now"> & {
   readonly router: {
     readonly map: { readonly clusterId: string; readonly shards: readonly View[] };
     primaryAddress(shard: View): string | undefined;
@@ -38,7 +38,7 @@ export type FollowerParts<View = ShardView> = Omit<NearStreamParts, "send" | "no
   readonly reconnectMs: number;
 };
 
-export class InvalidationFollower<View extends FollowedShard = ShardView> {
+export class InvalidationFollower<View extends FollowedShard> {
   readonly #parts: FollowerParts<View>;
   readonly #streams = new Map<string, { stream: NearStream; connection: NearConnection }>();
   readonly #reconnectAt = new Map<string, number>();

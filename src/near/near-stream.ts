@@ -1,11 +1,11 @@
 // The client side of one node's invalidation stream. It subscribes to shards, and sends probes
 // whose responses prove that no invalidation was missed, which bounds staleness.
 
-import type { cache } from "../../gen/messages.js";
-import { epoch, type ShardId, sequence } from "../../model/ids.js";
-import { slotRangeOf } from "../map/wire-records.js";
+import type { cache } from "../gen/messages.js";
+import { epoch, type ShardId, sequence } from "../model/ids.js";
 import type { NearShard } from "./near-shard.js";
 import type { NearEvent, NearNews, NearTable } from "./near-table.js";
+import { slotRangeOf } from "./slot-range.js";
 
 type InvalidationConsumer = Pick<NearTable, "shard" | "apply" | "forgetAll"> & {
   /** Resolves when all events so far have taken effect. Absent = `apply` is synchronous. */
